@@ -46,6 +46,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                    "TEXT as the separator"),
     [OPTION_VALUES] = SPEC_FLAG("values", "also print the values of strings"),
     [OPTION_LIMIT] = SPEC_NUMBER("limit", "COUNT", 1, UINT32_MAX, "return at most COUNT results"),
+    [OPTION_SAMPLE] = SPEC_NUMBER("sample", "COUNT", 1, UINT32_MAX, "stop after about COUNT keys"),
     [OPTION_ALL] = SPEC_FLAG("all", "recover all nodes that 'brusio fail' has\n"
                                     "taken offline"),
     [OPTION_STRATEGY] = SPEC_CHOICE("strategy", "full|consistent",

@@ -19,6 +19,7 @@
 #include "cli/commands/space_commands.h"
 #include "cli/commands/token_commands.h"
 #include "cli/commands/txn_command.h"
+#include "cli/commands/usage_command.h"
 #include "cli/commands/verify_command.h"
 #include "cli/session/completion.h"
 #include "prog/brusio/help.h"
@@ -153,6 +154,22 @@ static const struct command keys[] = {
                 OPTION_BIT(OPTION_VALUES) | OPTION_BIT(OPTION_LIMIT),
      .connects = true,
      .run = list_command},
+    {.name = "usage",
+     .operands = "",
+     .summary = "show which keys take the most space",
+     .detail = "Sums the keys and their sizes by prefix and type, counts those without a TTL,\n"
+               "and lists the largest. A prefix ends at the first : or / after --prefix.\n"
+               "--limit sets the number of prefixes shown (20 by default). The command pauses\n"
+               "after every 1,000 keys, so that other clients keep their speed. After Ctrl-C,\n"
+               "it prints what it has measured as a sample, and the exit code is 1. With\n"
+               "--json, \"complete\" is false for a sample.",
+     .examples = "brusio usage\n"
+                 "brusio usage --prefix bull: --json\n"
+                 "brusio usage --sample 100000",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) |
+                OPTION_BIT(OPTION_LIMIT) | OPTION_BIT(OPTION_SAMPLE),
+     .connects = true,
+     .run = usage_command},
     {.name = "watch",
      .operands = "",
      .summary = "print changes to keys until Ctrl-C",
