@@ -288,6 +288,9 @@ page-libraries: ## update the web page's vendored libraries to the versions in t
 			$$from/$$file.mjs >$$into/$$(basename $$file).js; \
 	done; \
 	sed -e '1i // @ts-nocheck' $$from/lean-qr/nano.mjs >$$into/lean-qr.js; \
+	cp $$from/@msgpack/msgpack/LICENSE $$into/msgpack-LICENSE.txt; \
+	sed -e '1i // @ts-nocheck' -e '1i const exports = {};' -e '/^\/\/# sourceMappingURL/c export const { Decoder, ExtData } = exports.MessagePack;' \
+		$$from/@msgpack/msgpack/dist.umd/msgpack.min.js >$$into/msgpack.js; \
 	cp $$from/uplot/dist/uPlot.min.css $$into/uplot.css; \
 	sed -e '1i // @ts-nocheck' -e '$$a export default /** @type {any} */ (uPlot);' $$from/uplot/dist/uPlot.iife.min.js >$$into/uplot.js
 

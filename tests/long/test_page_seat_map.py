@@ -24,7 +24,7 @@ class SeatMap(unittest.TestCase):
 
     def test_phones_in_a_browser(self) -> None:
         nodes, spare = self.start_cluster(2), self.start_cluster(1)
-        pages.run_script("seat_map.mjs", nodes, BRUSIO_COMMAND=cluster.BRUSIO, BRUSIO_SPARE_FILES=spare.directory,
+        pages.run_script("seat_map.mjs", nodes, BRUSIO_SPARE_FILES=spare.directory,
                          BRUSIO_SPARE_PAGE=f"http://127.0.0.1:{spare.http_port(1)}")
 
     def test_the_demo_survives_a_killed_node_and_cleans_up(self) -> None:

@@ -1,7 +1,7 @@
 // Named tokens: creating and revoking them, and what the page offers to each role and scope.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, confirm, nodes, request, token, treeItem, withSession } from "./browser.mjs";
+import { button, confirm, nodes, openSection, request, token, treeItem, withSession } from "./browser.mjs";
 
 const [here] = nodes;
 
@@ -19,8 +19,9 @@ test("the page shows only what a token can use, and stays current", () =>
         await request(here, "POST", "/v1/annotations", { channel: "shelf", link, text: "Read me." });
         await request(here, "POST", "/write", { key: "shop:open", value: "yes" });
         await page.getByRole("banner").getByText("root (admin)").waitFor();
-        await page.getByRole("link", { name: "Cluster" }).click();
+        await openSection(page, "Nodes");
         await page.getByRole("list", { name: "Nodes" }).getByRole("definition").getByText("default").first().waitFor();
+        await openSection(page, "Tokens");
         await page.getByText("Create a token").click();
         const form = page.getByRole("form", { name: "New token" });
         await form.getByLabel("Name").fill("shop");
@@ -34,7 +35,8 @@ test("the page shows only what a token can use, and stays current", () =>
         await signInAgain(page, scoped);
         await page.getByRole("banner").getByText("shop (read)").waitFor();
         assert.deepEqual(await tabsOf(page), ["Cluster", "Keys", "Console"]);
-        await page.getByText("All 3 nodes are up.").waitFor();
+        await openSection(page, "Nodes");
+        await page.getByRole("heading", { name: "Node 1" }).waitFor();
         assert.deepEqual(
             await page
                 .getByRole("list", { name: /Nodes|Keyspaces/ })
@@ -49,7 +51,7 @@ test("the page shows only what a token can use, and stays current", () =>
         await page.getByRole("link", { name: "Keys" }).click();
         await treeItem(page, "shop:open").click();
         assert.equal(await page.getByLabel("Value").isEditable(), false);
-        assert.equal(await page.getByText(/^(New key|Save|Delete)$/).count(), 0);
+        assert.equal(await page.getByText(/^(New key|Save|Rename|Delete|Delete a prefix)$/).count(), 0);
 
         const reader = await request(here, "POST", "/v1/tokens", { name: "reader", role: "read" });
         await signInAgain(page, reader.token);
@@ -67,7 +69,7 @@ test("the page shows only what a token can use, and stays current", () =>
         await request(here, "DELETE", "/v1/tokens/reader");
         await page.getByLabel("Token", { exact: true }).fill(token);
         await button(page, "Sign in").click();
-        await page.getByRole("link", { name: "Cluster" }).click();
+        await openSection(page, "Tokens");
         await confirm(page, "Revoke token shop", "Revoke", /will lose access/);
         await page.getByText("There are no named tokens.").waitFor();
     }));

@@ -1,6 +1,6 @@
 // Checks every view with axe in light mode, in dark mode and on a phone, and tests keyboard-only use.
 import test from "node:test";
-import { nodes, request, token, withPage, withSession } from "./browser.mjs";
+import { nodes, openSection, request, token, withPage, withSession } from "./browser.mjs";
 import { expectUsable, PHONE } from "./usable.mjs";
 
 const [here] = nodes;
@@ -36,8 +36,13 @@ for (const [name, options] of Object.entries({
                 await page.getByRole("button", { name: "Post" }).waitFor();
                 await expectUsable(page);
                 await page.getByRole("link", { name: "Cluster" }).click();
-                await page.getByRole("heading", { name: "Node 1" }).waitFor();
                 await page.getByText("Show as a table").click();
+                await expectUsable(page);
+                await openSection(page, "Tokens");
+                await page.getByText("Create a token").click();
+                await expectUsable(page);
+                await openSection(page, "Nodes");
+                await page.getByRole("heading", { name: "Node 1" }).waitFor();
                 await expectUsable(page);
                 await page.getByRole("button", { name: "Start drill on node 1" }).click();
                 await page.getByRole("dialog").getByText("Node 1 will").waitFor();

@@ -13,7 +13,7 @@ export const nodes = process.env.BRUSIO_PAGES.split(" ");
 export const token = process.env.BRUSIO_TOKEN;
 
 // The timeout allows for an overloaded machine. A passing test never waits this long.
-const WAIT_MS = 120000;
+const WAIT_MS = 40000;
 const POLL_MS = 100;
 const DUMP_MS = 5000;
 /** A name for the loopback address on which the browser does not offer the features that require HTTPS. */
@@ -115,6 +115,12 @@ export const button = (scope, name) => scope.getByRole("button", { name, exact: 
 /** Finds a key or a folder in the tree of the Keys view by its label. */
 export const treeItem = (page, label) =>
     page.getByRole("treeitem").filter({ has: page.locator("bdi").and(page.getByText(label, { exact: true })) });
+
+/** Opens a section of the Cluster view. */
+export async function openSection(page, name) {
+    await page.getByRole("link", { name: "Cluster" }).click();
+    await page.getByRole("navigation", { name: "Sections" }).getByRole("link", { name }).click();
+}
 
 /** Clicks the button `opener`, waits for `text` in the dialog, and confirms with the button `verb`. */
 export async function confirm(page, opener, verb, text) {

@@ -4,14 +4,14 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import test from "node:test";
-import { button, confirm, nodes, until, withSession } from "./browser.mjs";
+import { button, confirm, nodes, openSection, until, withSession } from "./browser.mjs";
 import { withProxy } from "./proxy.mjs";
 
 const [here] = nodes;
 
-const open = (use, address = here) =>
-    withSession(address, async (page) => {
-        await page.getByRole("link", { name: "Cluster" }).click();
+const open = (use) =>
+    withSession(here, async (page) => {
+        await openSection(page, "Nodes");
         await page.getByRole("heading", { name: "Node 1" }).waitFor();
         await use(page);
     });
@@ -59,7 +59,7 @@ test("a view is shown if its module arrives before the placeholder is painted", 
             for (const next of held) next();
             await page.evaluate(() => import("/page/cluster/cluster.js"));
             await page.evaluate((usual) => Object.assign(window, usual).paint(), prompt);
-            await page.getByRole("heading", { name: "Node 1" }).waitFor();
+            await page.getByRole("heading", { name: "History" }).waitFor();
         }),
     );
 });
@@ -111,13 +111,14 @@ function hourWithGap(steps) {
     const series = {
         reads_per_second: half(1),
         writes_per_second: half(null),
-        failures_per_second: half(null),
+        failures_per_second: half(0),
         read_seconds: half(0.002),
         write_seconds: half(null),
         room_bytes: half(5e9),
         rumors: half(7),
     };
-    return { status: "success", time: new Date().toISOString(), step_seconds: 3600 / steps, series };
+    const history = { time: new Date().toISOString(), step_seconds: 3600 / steps, series };
+    return { status: "success", nodes: [{ node_id: 1, history }], missing: [] };
 }
 
 /** Returns where a chart's first line starts and ends, as fractions of the chart's width. */
@@ -134,7 +135,8 @@ const extentOf = (chart) =>
     });
 
 const drawHour = (address) =>
-    open(async (page) => {
+    withSession(address, async (page) => {
+        await openSection(page, "Overview");
         const chart = page.getByRole("figure").filter({ hasText: "Storage space" });
         await chart.getByText("free –").waitFor();
         const [from, to] = await extentOf(chart);
@@ -144,29 +146,24 @@ const drawHour = (address) =>
         await page.getByText("Show as a table").click();
         const rows = page.getByRole("row");
         assert.equal(await rows.count(), 13);
-        assert.match(await rows.nth(1).innerText(), /–\s+–\s+–\s+–\s+–\s+–\s+–$/);
-        assert.match(await rows.nth(12).innerText(), /1\s+–\s+–\s+2 ms\s+–\s+5.0 GB\s+7$/);
-    }, address);
+        assert.match(await rows.nth(1).innerText(), /(\s+–){10}$/);
+        assert.match(await rows.nth(12).innerText(), /1\s+–\s+0\s+2 ms(\s+–){4}\s+5.0 GB\s+7$/);
+    });
 
 test("the charts and the table have a gap where the node was down", () => {
     const intercept = (response) => response.setHeader("X-Brusio-Page", "1").end(JSON.stringify(hourWithGap(240)));
-    return withProxy(here, "/v1/history", intercept, drawHour);
+    return withProxy(here, "/v1/cluster/history", intercept, drawHour);
 });
-
-test("the node's own metrics appear in the charts", () =>
-    open((page) =>
-        page
-            .getByRole("figure")
-            .getByText(/^free [\d.]+ [MGT]B$/)
-            .waitFor(),
-    ));
 
 test("a banner links to the other nodes while the node does not respond", () =>
     open(async (page) => {
         await page.route("**/livez", (route) => route.abort());
         const banner = page.getByRole("alert");
         await banner.getByText(/^This node is not responding. The page shows data from /).waitFor();
-        assert.equal(await banner.getByRole("link", { name: "Node 2" }).getAttribute("href"), `${nodes[1]}/#/cluster`);
+        assert.equal(
+            await banner.getByRole("link", { name: "Node 2" }).getAttribute("href"),
+            `${nodes[1]}/#/cluster/nodes`,
+        );
         assert.equal(await banner.getByRole("link", { name: "Node 1" }).count(), 0);
         await page.unroute("**/livez");
         await banner.waitFor({ state: "detached" });

@@ -2,30 +2,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { button, confirm, nodes, request, treeItem, withSession } from "./browser.mjs";
+import { cell, change, enter, submit } from "./key_steps.mjs";
 import { expectUsable } from "./usable.mjs";
 
 const open = (page, name) => treeItem(page, name).click();
-const cell = (page, name) => page.getByRole("cell", { name, exact: true });
 const redis = async (...words) =>
     (await request(nodes[0], "POST", "/v1/call/default", { commands: [words] })).replies[0];
-
-/** Opens a dialog, fills in its fields and submits it. */
-async function submit(page, opener, fields, verb) {
-    await button(page, opener).click();
-    const dialog = page.getByRole("dialog");
-    for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label).fill(text);
-    await button(dialog, verb).click();
-}
-
-async function change(page, opener, fields, verb) {
-    await submit(page, opener, fields, verb);
-    await page.getByRole("dialog").waitFor({ state: "detached" });
-}
-
-async function enter(field, text) {
-    await field.fill(text);
-    await field.press("Enter");
-}
 
 test("collections are shown as tables, one page at a time", () =>
     withSession(nodes[0], async (page) => {
@@ -84,7 +66,7 @@ test("items and TTLs can be edited while other clients write", () =>
         await cell(page, "caffè latte").waitFor();
         await change(page, "Remove 2", {}, "Remove");
         assert.deepEqual(await redis("LRANGE", "moving", 0, -1), ["b", "caffè\nlatte"]);
-        await change(page, "Set TTL", { Seconds: "7200" }, "Save");
+        await change(page, "Set TTL", { TTL: "7200" }, "Save");
         await page.getByText("expires in 2 hours").waitFor();
         await confirm(page, "Delete", "Delete", "all its items");
         await treeItem(page, "moving").waitFor({ state: "detached" });
@@ -107,7 +89,7 @@ test("items and TTLs can be edited while other clients write", () =>
         await treeItem(page, "tags").waitFor({ state: "detached" });
     }));
 
-test("the console asks before it deletes, and the Cluster view shows what is slow", () =>
+test("the console asks before it deletes, and the Cluster view counts the keys", () =>
     withSession(nodes[0], async (page) => {
         await page.getByRole("link", { name: "Console" }).click();
         const prompt = page.getByLabel("Redis command");
@@ -129,10 +111,7 @@ test("the console asks before it deletes, and the Cluster view shows what is slo
         await button(page.getByRole("dialog"), "Run").click();
         await page.getByText("(integer) 1", { exact: true }).waitFor();
 
-        await redis("CONFIG", "SET", "slowlog-log-slower-than", 0);
-        await redis("LLEN", "queue");
         await page.getByRole("link", { name: "Cluster" }).click();
-        await page.getByLabel("Slow commands").getByText("LLEN queue").waitFor();
         const keys = String(await redis("DBSIZE"));
         await page.locator(".figures > div", { hasText: "Keys" }).getByText(keys, { exact: true }).waitFor();
     }));

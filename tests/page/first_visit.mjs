@@ -1,7 +1,7 @@
 // A new user signs in, annotates a link and runs a drill. The other tests cover failures while the page loads.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, confirm, nodes, token, until, withPage } from "./browser.mjs";
+import { button, confirm, nodes, openSection, token, until, withPage } from "./browser.mjs";
 import { withProxy } from "./proxy.mjs";
 
 test("a first visit needs only the page", () =>
@@ -28,11 +28,12 @@ test("a first visit needs only the page", () =>
         // The first note changes the view on which later visits start, but not that of this visit.
         await page.goto(`${nodes[0]}/#`);
         await page.getByText("All 3 nodes are up.").waitFor();
+        await openSection(page, "Nodes");
         await confirm(page, "Start drill on node 2", "Start drill", /take its replicas offline until the drill ends/);
         await page.getByText("drilled", { exact: true }).waitFor();
         await page.getByRole("link", { name: "Links" }).click();
         await page.getByText("Worth <b>an hour</b>.", { exact: true }).waitFor();
-        await page.getByRole("link", { name: "Cluster" }).click();
+        await openSection(page, "Nodes");
         await confirm(page, "Recover node 2", "Recover", /Node 2/);
         await page.getByText("All 3 nodes are up.").waitFor();
     }));
@@ -64,7 +65,7 @@ test("the user can navigate while the node checks the token from the URL", () =>
     const intercept = (_, next) => (responds ? next() : held.push(next));
     return withProxy(nodes[0], "/v1/session", intercept, (address) =>
         withPage(`${address}/#token=${token}`, async (page) => {
-            await page.goto(`${address}/#/cluster`);
+            await page.goto(`${address}/#/cluster/nodes`);
             await until(() => held.length > 0);
             responds = true;
             for (const next of held) next();

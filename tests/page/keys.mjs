@@ -47,7 +47,7 @@ test("keys are found by prefix and displayed as text, JSON or hexadecimal", () =
         await open(page, "other\\xff");
         await page.getByRole("heading", { name: "other\\xff" }).waitFor();
         await value(page).waitFor();
-        assert.equal(await value(page).inputValue(), "00 ff");
+        assert.equal(await value(page).inputValue(), `${"00 ff".padEnd(48)}|..|`);
         await value(page).fill("00 fe 0d");
         await button(page, "Save").click();
         await page.getByText("Saved.").waitFor();
@@ -91,7 +91,7 @@ const testTtl = (keyspace) =>
         await page.getByRole("link", { name: "New key" }).click();
         await page.getByRole("textbox", { name: "Key" }).fill("code ü/1");
         await value(page).fill("4711");
-        await page.getByLabel("Expires").selectOption("In 1 hour");
+        await page.getByLabel("TTL").fill("1h");
         await button(page, "Save").click();
         await page.getByText(/expires in/).waitFor();
         await value(page).fill("4712");
@@ -126,7 +126,7 @@ test("a draft survives opening another key, and does not overwrite a change made
         assert.equal(await value(page).inputValue(), "b");
         await put("default/draft-a", "theirs");
         await select("draft-a");
-        assert.equal(await value(page).inputValue(), "6d 69 6e 65");
+        assert.match(await value(page).inputValue(), /^6d 69 6e 65 +\|mine\|$/);
         await button(page, "Save").click();
         await page.getByText("Another client has changed this key").waitFor();
         assert.equal(String(await read("default/draft-a")), "theirs");

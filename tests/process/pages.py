@@ -58,10 +58,13 @@ class Served:
 def run_script(script: str, nodes: cluster.Cluster, **environment: str) -> None:
     """Runs a browser test against the nodes. If it fails, raises an error with the test's output."""
     addresses = [f"http://127.0.0.1:{nodes.http_port(node)}" for node in nodes.numbers()]
+    redis_ports = [str(node.get("redis_port", 0)) for node in nodes.described]
     ran = subprocess.run(["node", os.path.join(SCRIPTS, script)], capture_output=True, text=True, check=False,
                          timeout=SCRIPT_SECONDS, env={**os.environ, "BRUSIO_PAGES": " ".join(addresses),
                                                       "BRUSIO_TOKEN": nodes.token,
+                                                      "BRUSIO_REDIS_PORTS": " ".join(redis_ports),
                                                       "BRUSIO_PROGRAM": cluster.BRUSIOD,
+                                                      "BRUSIO_COMMAND": cluster.BRUSIO,
                                                       "BRUSIO_FILES": nodes.directory,
                                                       "BRUSIO_CHROMIUM": browser(), **environment})
     if ran.returncode != 0:

@@ -20,7 +20,7 @@ list(APPEND names service-worker.js)
 # Preloading lets the browser fetch all modules of the first view in parallel, before it has parsed their imports.
 set(modules ${names})
 list(FILTER modules INCLUDE REGEX "\\.js$")
-list(FILTER modules EXCLUDE REGEX "^(cluster|files|keys|people)/|^start|uplot|lean-qr|-worker")
+list(FILTER modules EXCLUDE REGEX "^(cluster|files|keys|people)/|^start|uplot|lean-qr|msgpack|-worker")
 list(TRANSFORM modules REPLACE "(.+)" "<link rel=\"modulepreload\" href=\"page/\\1\">")
 list(JOIN modules "\n" modules)
 file(READ ${PAGE}/index.html index)

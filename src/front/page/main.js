@@ -6,6 +6,7 @@ import { html, render, useEffect, useRef } from "./base/library.js";
 import { DisconnectedBanner, OfflineBanner } from "./base/offline.js";
 import { hrefOf, useRoute } from "./base/route.js";
 import { Connecting, SignIn, useSession } from "./base/session.js";
+import { forgetTabState } from "./base/tab.js";
 import { routeSharedLink } from "./links/add.js";
 import { Links } from "./links/links.js";
 import { UnsentBanner } from "./links/unsent.js";
@@ -63,6 +64,7 @@ function Synchronization({ session }) {
 function SignedIn({ route, session, signOut }) {
     const access = accessOf(session);
     useReleaseChecks();
+    useEffect(() => forgetTabState, []);
     const views = viewsOf(access);
     const startView = useStartView(access);
     const view = views.find((each) => each.name === (route[0] || startView)) ?? views[0];

@@ -30,6 +30,8 @@ interface ServerEvents {
     event: ClusterEvent;
     lagged: object;
     moderation: { channel: string };
+    /** The page generates this event when its data stops or starts being current. */
+    stale: boolean;
     /** The page generates this event when it cannot update its copy of the notes. */
     syncError: Error;
 }
@@ -89,6 +91,8 @@ interface KeyspaceHealth {
 
 interface ClusterEvent {
     number: number;
+    kind: string;
+    node_id: number | null;
     time: string;
     sentence: string;
 }
@@ -130,7 +134,34 @@ interface MetricsHistory {
     series: Record<string, Samples>;
 }
 
+/** The reports of the members that have answered, and the IDs of the others. */
+type NodeReports<Report> = { nodes: (Report & { node_id: number })[]; missing: number[] };
+
+/** A field that holds bytes. Those that are not UTF-8 are in the second form. */
+type BytesField<Name extends string> = Partial<Record<Name | `${Name}_base64`, string>>;
+
+interface SlowCommand extends BytesField<"client_name"> {
+    time: string;
+    microseconds: number;
+    words: BytesField<"word">[];
+    address: string;
+}
+
+type CommandTotal = { name: string; calls: number; failed: number; microseconds: number };
+
 // --- keys
+
+type UsageSum = { keys: number; bytes: number; keys_without_ttl: number; bytes_without_ttl: number };
+
+type LargeKey = BytesField<"key"> & { type: string; bytes: number; has_ttl: boolean };
+
+interface UsagePage {
+    groups: (UsageSum & BytesField<"prefix"> & { type: string })[];
+    largest: LargeKey[];
+    slots: number;
+    slots_done: number;
+    cursor: string | null;
+}
 
 interface Keyspace {
     name: string;
@@ -181,7 +212,7 @@ interface ValueVersion {
 type LoadedRecord = ValueVersion & { etag: string | null; conflicts: ValueVersion[] };
 
 /** A key whose value was not downloaded. `etag` is null if the key does not exist. */
-type UnloadedRecord = { bytes: null; size: number; etag: string | null };
+type UnloadedRecord = { bytes: null; size: number; etag: string | null; expires?: string | null };
 
 type KeyRecord = LoadedRecord | UnloadedRecord;
 

@@ -141,7 +141,7 @@ const PAUSE_FACTOR = 4;
 const PAUSE_MS_MAX = 15000;
 
 /** @param {number} ms */
-const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /**
  * @template T
@@ -189,6 +189,24 @@ export function useResource(path) {
     }, [path]);
     const reload = useCallback(() => loader.current(), []);
     return { ...(state.path === path ? state : empty), reload };
+}
+
+const POLL_MS = 5000;
+
+/**
+ * Like `useResource`, but reloads every few seconds while the tab is visible.
+ * @template T
+ * @param {string} path
+ * @returns {Resource<T>}
+ */
+export function usePolledResource(path) {
+    /** @type {Resource<T>} */
+    const resource = useResource(path);
+    useEffect(() => {
+        const timer = setInterval(() => document.hidden || resource.reload(), POLL_MS);
+        return () => clearInterval(timer);
+    }, []);
+    return resource;
 }
 
 /**

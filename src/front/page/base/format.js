@@ -10,6 +10,12 @@ export function count(number, singular, plural = `${singular}s`) {
     return `${number.toLocaleString("en")} ${number === 1 ? singular : plural}`;
 }
 
+/** @param {number} number */
+export const exact = (number) => number.toLocaleString("en");
+
+/** @param {number} fraction */
+export const percent = (fraction) => fraction.toLocaleString("en", { style: "percent", maximumFractionDigits: 1 });
+
 const SIZE_UNITS = ["KB", "MB", "GB", "TB"];
 
 /**
@@ -17,7 +23,7 @@ const SIZE_UNITS = ["KB", "MB", "GB", "TB"];
  * @param {number} bytes
  */
 export function size(bytes) {
-    if (bytes < 1000) return count(bytes, "byte");
+    if (bytes < 1000) return count(Math.round(bytes), "byte");
     const power = Math.min(Math.floor(Math.log10(bytes) / 3), SIZE_UNITS.length);
     return `${(bytes / 1000 ** power).toFixed(1)} ${SIZE_UNITS[power - 1]}`;
 }

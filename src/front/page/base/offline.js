@@ -5,7 +5,7 @@ import { getJson, request } from "./api.js";
 import { RelativeTime } from "./format.js";
 import { noteLatency, withAllowance } from "./latency.js";
 import { html, useEffect, useRef, useState } from "./library.js";
-import { latestNodes, restartEvents, useEvent } from "./live.js";
+import { announce, latestNodes, restartEvents, useEvent } from "./live.js";
 
 const PROBE_INTERVAL_MS = 5000;
 const RARE_PROBE_INTERVAL_MS = 60000;
@@ -14,6 +14,14 @@ const MEASUREMENT_TIMEOUT_MS = 30000;
 const LOST_CHANNEL = /^brusio_guest_channel_lost\{channel="(.*)",reason="(.*)"\} 1$/gm;
 
 let isMeasuring = false;
+let isBannerShown = false;
+
+/** Returns whether the page shows old data, because the node does not respond or its event stream has failed. */
+export function useIsStale() {
+    const [, setStale] = useState(isBannerShown);
+    useEvent("stale", setStale);
+    return isBannerShown;
+}
 
 // One probe at a time continues after its timeout, so that a slow link is measured and later probes wait longer.
 function isReachable() {
@@ -91,6 +99,11 @@ export function OfflineBanner({ showsNotes }) {
     const [nodes, setNodes] = useState(/** @type {ClusterNode[]} */ ([]));
     useEvent("cluster", (cluster) => setNodes(cluster.nodes));
     useEffect(() => setNodes(latestNodes()), []);
+    const isStale = Boolean(since || interrupted);
+    useEffect(() => {
+        isBannerShown = isStale;
+        announce("stale", isStale);
+    }, [isStale]);
     if (!since && interrupted)
         return html`<p class="offline" role="alert">Live updates are interrupted. The page shows data from ${interrupted.toLocaleTimeString()}.</p>`;
     if (!since) return null;

@@ -8,17 +8,27 @@ import { useEvent } from "../base/live.js";
 
 const PAGE_SIZE = 20;
 
-export function Events() {
+export function useEventLog() {
     /** @type {Resource<{events: ClusterEvent[]}>} */
-    const { value, error, reload } = useResource("/v1/cluster/events");
+    const log = useResource("/v1/cluster/events");
+    useEvent("event", log.reload);
+    useEvent("lagged", log.reload);
+    return log;
+}
+
+/** @param {{label: string, events: ClusterEvent[]}} props */
+export function EventList({ label, events }) {
+    const rows = events.map(
+        (event) => html`<li key=${event.number}><${Timestamp} time=${event.time} /> ${event.sentence}</li>`,
+    );
+    return html`<ol class="events" aria-label=${label}>${rows}</ol>`;
+}
+
+export function Events() {
+    const { value, error, reload } = useEventLog();
     const [limit, setLimit] = useState(PAGE_SIZE);
-    useEvent("event", reload);
-    useEvent("lagged", reload);
     if (!value) return html`<${Pending} error=${error} retry=${reload} />`;
-    const rows = value.events
-        .slice(0, limit)
-        .map((event) => html`<li key=${event.number}><${Timestamp} time=${event.time} /> ${event.sentence}</li>`);
     return html`
-        <ol class="events" aria-label="Events">${rows}</ol>
+        <${EventList} label="Events" events=${value.events.slice(0, limit)} />
         <${ShowMore} load=${limit < value.events.length ? () => setLimit(limit + PAGE_SIZE) : null} />`;
 }

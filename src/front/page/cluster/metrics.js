@@ -1,29 +1,81 @@
-// The last hour of metrics from the node that serves the page, as charts and as a table.
-/** @import {Resource} from "../base/api.js" */
-import { useResource } from "../base/api.js";
-import { ErrorMessage } from "../base/components.js";
+// The metrics of a timeline, as charts and as a table.
+/** @import {Mark} from "./chart.js" */
+/** @import {Reducer, Timeline} from "./history.js" */
+import { Select } from "../base/components.js";
 import { duration, rounded, size } from "../base/format.js";
-import { html, useEffect, useMemo } from "../base/library.js";
+import { html, useMemo, useState } from "../base/library.js";
 import { Chart } from "./chart.js";
+import { combine, coverageOf, highest, lowest, reportingNodes, sum } from "./history.js";
 
-const TITLE = "This node in the last hour";
-const REFRESH_MS = 15000;
-const ROWS = 12;
+const ROWS_MAX = 12;
+const FITTED_SECONDS_MIN = 180;
+/** The keys are seconds, with a suffix that keeps them in this order. */
+const RANGES = { fit: "All data", "300s": "5 minutes", "900s": "15 minutes", "3600s": "1 hour" };
 
 /**
- * `lines` maps each label in the legend to a series of /v1/history.
- * @type {{title: string, format: (value: number) => string, lines: Record<string, string>}[]}
+ * `lines` maps each label in the legend to a series of /v1/history. `reduce` combines the nodes' samples. A chart that
+ * `isOptional` appears only if it has a sample above 0.
+ * @type {{title: string, format: (value: number) => string, reduce: Reducer, lines: Record<string, string>,
+ *     isOptional?: boolean}[]}
  */
 const CHARTS = [
     {
         title: "Requests per second",
         format: rounded,
+        reduce: sum,
         lines: { reads: "reads_per_second", writes: "writes_per_second", errors: "failures_per_second" },
     },
-    { title: "Latency (99th percentile)", format: duration, lines: { reads: "read_seconds", writes: "write_seconds" } },
-    { title: "Storage space", format: size, lines: { free: "room_bytes" } },
-    { title: "Optimistic writes being spread", format: rounded, lines: { rumors: "rumors" } },
+    {
+        title: "Latency (99th percentile)",
+        format: duration,
+        reduce: highest,
+        lines: { reads: "read_seconds", writes: "write_seconds" },
+    },
+    { title: "Redis clients", format: rounded, reduce: sum, lines: { connected: "clients" } },
+    { title: "Memory", format: size, reduce: sum, lines: { resident: "memory_bytes" } },
+    { title: "Disk", format: size, reduce: sum, lines: { used: "disk_bytes" } },
+    { title: "Storage space", format: size, reduce: lowest, lines: { free: "room_bytes" } },
+    {
+        title: "Optimistic writes being spread",
+        format: rounded,
+        reduce: sum,
+        lines: { writes: "rumors" },
+        isOptional: true,
+    },
 ];
+
+/**
+ * Returns the index of the first sample in the range.
+ * @param {Timeline} timeline
+ * @param {string} range
+ */
+function startOf(timeline, range) {
+    const { times } = timeline;
+    const end = times[times.length - 1];
+    const first = times[reportingNodes(timeline).findIndex((number) => number !== null)] ?? end;
+    const from = range === "fit" ? Math.min(first, end - FITTED_SECONDS_MIN) : end - Number.parseInt(range, 10);
+    return times.findIndex((time) => time >= from);
+}
+
+/**
+ * @param {Timeline} timeline
+ * @param {string} range
+ */
+function chartsOf(timeline, range) {
+    const start = startOf(timeline, range);
+    const charts = CHARTS.map(({ lines, ...chart }) => ({
+        ...chart,
+        lines: Object.entries(lines).map(([name, key]) => ({
+            name,
+            values: combine(timeline, key, chart.reduce).slice(start),
+        })),
+    }));
+    return {
+        times: timeline.times.slice(start),
+        remarks: coverageOf(timeline).slice(start),
+        charts: charts.filter(({ isOptional, lines }) => !isOptional || lines[0].values.some(Boolean)),
+    };
+}
 
 /**
  * Ignores gaps. Returns null if there are no samples.
@@ -31,60 +83,48 @@ const CHARTS = [
  */
 function mean(samples) {
     const values = samples.filter((value) => value !== null);
-    return values.length === 0 ? null : values.reduce((sum, value) => sum + value, 0) / values.length;
+    return values.length === 0 ? null : sum(values) / values.length;
 }
 
 /**
- * Five-minute averages, newest first. The table makes the charts' data available to screen readers and for copying.
- * @param {{times: number[], series: MetricsHistory["series"]}} props
+ * Averages, newest first. The table makes the charts' data available to screen readers and for copying.
+ * @param {ReturnType<typeof chartsOf>} props
  */
-function MetricsTable({ times, series }) {
-    const columns = CHARTS.flatMap(({ title, format, lines }) =>
-        Object.entries(lines).map(([name, key]) => ({ title: `${title}: ${name}`, format, values: series[key] })),
+function MetricsTable({ times, charts }) {
+    const columns = charts.flatMap(({ title, format, lines }) =>
+        lines.map(({ name, values }) => ({ title: `${title}: ${name}`, format, values })),
     );
-    const samplesPerRow = times.length / ROWS;
-    const rows = Array.from({ length: ROWS }, (_, at) => {
+    const samplesPerRow = Math.ceil(times.length / ROWS_MAX);
+    const rows = Array.from({ length: Math.ceil(times.length / samplesPerRow) }, (_, at) => {
         const end = times.length - at * samplesPerRow;
         const cells = columns.map(({ format, values }) => {
-            const value = mean(values.slice(end - samplesPerRow, end));
+            const value = mean(values.slice(Math.max(0, end - samplesPerRow), end));
             return html`<td>${value === null ? "–" : format(value)}</td>`;
         });
         return html`<tr><th scope="row">${new Date(times[end - 1] * 1000).toLocaleTimeString()}</th>${cells}</tr>`;
     });
     return html`<details class="card"><summary>Show as a table</summary>
-        <div class="wide" role="region" aria-label="Five-minute averages" tabindex="0"><table>
-            <thead><tr><th scope="col">Five minutes ending</th>${columns.map(({ title }) => html`<th scope="col">${title}</th>`)}</tr></thead>
+        <div class="wide" role="region" aria-label="Averages" tabindex="0"><table>
+            <thead><tr><th scope="col">Average until</th>${columns.map(({ title }) => html`<th scope="col">${title}</th>`)}</tr></thead>
             <tbody>${rows}</tbody>
         </table></div>
     </details>`;
 }
 
-export function useHistory() {
-    /** @type {Resource<MetricsHistory>} */
-    const { value, error, reload } = useResource("/v1/history");
-    useEffect(() => {
-        const timer = setInterval(() => document.hidden || reload(), REFRESH_MS);
-        return () => clearInterval(timer);
-    }, [reload]);
-    return { value, error, reload };
-}
-
-/** @param {Resource<MetricsHistory>} props */
-export function Metrics({ value, error, reload }) {
-    const times = useMemo(() => {
-        if (!value) return [];
-        const end = new Date(value.time).getTime() / 1000;
-        const { length } = value.series.rumors;
-        return Array.from({ length }, (_, at) => end - (length - 1 - at) * value.step_seconds);
-    }, [value]);
-    if (!value) return html`<h2>${TITLE}</h2><${ErrorMessage} error=${error} retry=${reload} />`;
-    const charts = CHARTS.map(
-        ({ title, format, lines }) => html`<${Chart} key=${title} title=${title} times=${times} format=${format}
-            lines=${Object.entries(lines).map(([name, key]) => ({ name, values: value.series[key] }))} />`,
-    );
+/**
+ * `children` are further controls.
+ * @param {{timeline: Timeline, marks?: Mark[], children?: Children}} props
+ */
+export function Metrics({ timeline, marks = [], children }) {
+    const [range, setRange] = useState("fit");
+    const shown = useMemo(() => chartsOf(timeline, range), [timeline, range]);
+    const { times, remarks, charts } = shown;
+    const inRange = marks.filter(({ time }) => time >= times[0]);
     return html`
-        <h2>${TITLE}</h2>
-        <div class="cards charts">${charts}</div>
-        <p class="quiet">A gap means that the node was stopped, was not serving, or received no requests. Each node's page shows its own metrics.</p>
-        <${MetricsTable} times=${times} series=${value.series} />`;
+        <div class="row controls"><h2>History</h2>${children}
+            <${Select} label="Time range" options=${RANGES} onChange=${(event) => setRange(event.currentTarget.value)} /></div>
+        ${remarks.some(Boolean) && html`<p class="quiet"><small>Shaded periods cover only some nodes. The others were down, or have lost their history in a restart.</small></p>`}
+        <div class="cards charts">${charts.map((chart) => html`<${Chart} key=${chart.title} ...${{ ...chart, times, remarks }} marks=${inRange} />`)}</div>
+        <p class="quiet">A gap means that no node was running or serving, or that there were no requests.</p>
+        <${MetricsTable} ...${shown} />`;
 }

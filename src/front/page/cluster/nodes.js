@@ -1,12 +1,11 @@
 // The node cards. Each shows a node's state, with buttons to simulate a failure, recover the node or remove it.
 /** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
-import { request, useResource } from "../base/api.js";
-import { duration } from "../base/format.js";
-import { html, useEffect, useState } from "../base/library.js";
+import { request, usePolledResource } from "../base/api.js";
+import { duration, percent } from "../base/format.js";
+import { html, useState } from "../base/library.js";
+import { useIsStale } from "../base/offline.js";
 import { ConfirmPlan } from "./plan.js";
-
-const REFRESH_MS = 5000;
 
 /** The keys are the parameter names of /v1/cluster/plan. The node id is appended to `label` and `path`. */
 const ACTIONS = {
@@ -27,14 +26,6 @@ const STATES = {
     failed: { label: "drilled", severity: "bad", actions: ["recover"] },
 };
 
-/**
- * Tells the user how to restart a node that is down, because the page cannot start a process.
- * @param {{id: number}} props
- */
-function RestartHint({ id }) {
-    return html`<p class="quiet">Restart the node, and it will catch up automatically. After <code>make run</code>, use <code>build/brusio --dir run cluster restart ${id}</code>.</p>`;
-}
-
 /** @param {{node: ClusterNode, keyspaces: KeyspaceHealth[], ackSeconds?: number | null}} props */
 function Facts({ node, keyspaces, ackSeconds }) {
     const primaryFor = keyspaces
@@ -54,6 +45,7 @@ function NodeCard({ node, keyspaces, ackSeconds, servesPage, onSelect }) {
     const { node_id: id, slots_target: target, slots_awaited: awaited } = node;
     const { label, severity, actions } = STATES[node.state];
     const { isAdmin, canDrill } = useAccess();
+    const isStale = useIsStale();
     const allowed = actions.filter((action) => (action === "remove" ? isAdmin : canDrill));
     // A node that was excluded for its disk or its links is still running.
     const isStopped =
@@ -64,11 +56,11 @@ function NodeCard({ node, keyspaces, ackSeconds, servesPage, onSelect }) {
             onClick=${() => onSelect({ action, id })}>${ACTIONS[action].verb}</button>`,
     );
     return html`<li class="card">
-        <h3>Node ${id} <span class=${`state ${severity}`}>${label}</span>${node.slow_disk && html` <span class="state caution">slow disk</span>`}</h3>
+        <h3>Node ${id} <span class=${`state ${severity}`}>${isStale && "was "}${label}</span>${node.slow_disk && html` <span class="state caution">slow disk</span>`}</h3>
         <p class="sentence">${node.reason}.</p>
         ${node.damage && html`<p><span class="state caution">damage</span> ${node.damage.description}.</p>`}
-        ${isStopped && html`<${RestartHint} id=${id} />`}
-        ${awaited > 0 && html`<progress max=${target} value=${target - awaited} aria-label=${`Slots in sync on node ${id}`} />`}
+        ${isStopped && html`<p class="quiet">Restart the node, and it will catch up automatically.</p>`}
+        ${node.state === "syncing" && awaited > 0 && html`<label>${percent(1 - awaited / target)} of its slots are in sync <progress max=${target} value=${target - awaited} /></label>`}
         <${Facts} node=${node} keyspaces=${keyspaces} ackSeconds=${ackSeconds} />
         <p class="quiet"><a href=${`${location.protocol}//${node.http_address}/`}>${node.http_address}</a>${servesPage && " (this page)"}</p>
         <p class="row">${buttons}</p>
@@ -85,11 +77,7 @@ function NodeDialog({ action, id, onClose }) {
 /** Polls the acknowledgment times, which change too often to be part of the event stream. */
 function useAckSeconds() {
     /** @type {Resource<{nodes: {node_id: number, ack_seconds: number | null}[]}>} */
-    const { value, reload } = useResource("/v1/nodes");
-    useEffect(() => {
-        const timer = setInterval(() => document.hidden || reload(), REFRESH_MS);
-        return () => clearInterval(timer);
-    }, [reload]);
+    const { value } = usePolledResource("/v1/nodes");
     return new Map(value?.nodes.map((node) => [node.node_id, node.ack_seconds]));
 }
 

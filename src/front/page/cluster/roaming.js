@@ -2,8 +2,10 @@
 // this view lists the known peers.
 /** @import {Resource} from "../base/api.js" */
 import { useResource } from "../base/api.js";
+import { Pending } from "../base/components.js";
 import { relativeTime } from "../base/format.js";
 import { html } from "../base/library.js";
+import { useTimeline } from "./history.js";
 import { Metrics } from "./metrics.js";
 
 const PEERS_MAX = 100;
@@ -19,9 +21,10 @@ function PeerRow({ peer, nodes }) {
 
 /**
  * `nodes` are the members in this peer's copy of the cluster map.
- * @param {{nodes: ClusterNode[], history: Resource<MetricsHistory>}} props
+ * @param {{nodes: ClusterNode[]}} props
  */
-export function Roaming({ nodes, history }) {
+export function Roaming({ nodes }) {
+    const { timeline, error, reload } = useTimeline(false);
     /** @type {Resource<PeerList>} */
     const { value } = useResource(`/v1/peers?limit=${PEERS_MAX}`);
     return html`
@@ -30,5 +33,5 @@ export function Roaming({ nodes, history }) {
         <p>To check the cluster's health or manage its nodes, open a member's page.</p>
         <h2>Peers</h2>
         <ul class="events" aria-label="Peers">${value?.peers.map((peer) => html`<${PeerRow} key=${peer.store_id} peer=${peer} nodes=${nodes} />`)}</ul>
-        <${Metrics} ...${history} />`;
+        ${timeline ? html`<${Metrics} timeline=${timeline} />` : html`<${Pending} error=${error} retry=${reload} />`}`;
 }

@@ -1,14 +1,13 @@
 // The size of a strong keyspace, and the dialog that sets its size limit and eviction policy.
 /** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
-import { request, useResource } from "../base/api.js";
+import { request, usePolledResource } from "../base/api.js";
 import { Confirm } from "../base/components.js";
 import { size } from "../base/format.js";
-import { html, useEffect, useState } from "../base/library.js";
+import { html, useState } from "../base/library.js";
 
 /** @typedef {{name: string, size_bytes?: number | null, size_limit_bytes: number, eviction: string}} Usage */
 
-const REFRESH_MS = 5000;
 const MEGABYTE = 1e6;
 
 /** @type {Record<string, string>} */
@@ -25,13 +24,7 @@ const POLICIES = {
 
 /** Returns the sizes of all keyspaces, which it keeps up to date. */
 export function useSizes() {
-    /** @type {Resource<{keyspaces: Usage[]}>} */
-    const sizes = useResource("/v1/keyspaces");
-    useEffect(() => {
-        const timer = setInterval(() => document.hidden || sizes.reload(), REFRESH_MS);
-        return () => clearInterval(timer);
-    }, [sizes.reload]);
-    return sizes;
+    return /** @type {Resource<{keyspaces: Usage[]}>} */ (usePolledResource("/v1/keyspaces"));
 }
 
 /** @param {{usage: Usage, onChange: () => void, onClose: () => void}} props */

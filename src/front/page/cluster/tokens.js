@@ -55,8 +55,8 @@ function NewToken({ keyspaces, onCreated }) {
     </details>`;
 }
 
-/** @param {{keyspaces: KeyspaceHealth[]}} props */
-export function Tokens({ keyspaces }) {
+/** @param {{cluster: ClusterState}} props */
+export function Tokens({ cluster: { keyspaces } }) {
     /** @type {Resource<{tokens: NamedToken[]}>} */
     const { value, error, reload } = useResource(PATH);
     return html`<h2>Tokens</h2>

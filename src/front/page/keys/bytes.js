@@ -1,6 +1,8 @@
 // Keys and values are byte strings. This module converts them to and from text.
 
 const UNRESERVED = /[A-Za-z0-9_.~-]/;
+// Without a limit, the indentation of deeply nested JSON would grow with the square of its length.
+const INDENT_DEPTH_MAX = 32;
 
 /** @param {number} byte */
 const hexPair = (byte) => byte.toString(16).padStart(2, "0");
@@ -52,22 +54,38 @@ export const fromBinary = (binary) => new Uint8Array(binary.length).map((_, at) 
 /** @param {string} text */
 export const fromBase64 = (text) => fromBinary(atob(text));
 
-const HEX_PER_LINE = 16;
+/**
+ * Returns the bytes of a response's field as a binary string.
+ * @template {string} Name
+ * @param {BytesField<Name>} object
+ * @param {Name} name
+ */
+export function binaryField(object, name) {
+    const base64 = object[`${name}_base64`];
+    return base64 === undefined ? toBinary(fromText(object[name] ?? "")) : atob(base64);
+}
 
-/** @param {Bytes} bytes */
+/**
+ * Prints lines of hexadecimal bytes, each followed by the same bytes as ASCII between bars.
+ * @param {Bytes} bytes
+ */
 export function toHex(bytes) {
-    const pairs = Array.from(bytes, hexPair);
+    const perLine = matchMedia("(max-width: 72rem)").matches ? 8 : 16;
     const lines = [];
-    for (let at = 0; at < pairs.length; at += HEX_PER_LINE) lines.push(pairs.slice(at, at + HEX_PER_LINE).join(" "));
+    for (let at = 0; at < bytes.length; at += perLine) {
+        const line = bytes.subarray(at, at + perLine);
+        const pairs = Array.from(line, hexPair).join(" ");
+        lines.push(`${pairs.padEnd(3 * perLine)}|${toBinary(line).replace(/[^ -~]/g, ".")}|`);
+    }
     return lines.join("\n");
 }
 
 /**
- * Ignores white space. Throws if the rest is not valid hexadecimal.
+ * Ignores white space and the ASCII column. Throws if the rest is not valid hexadecimal.
  * @param {string} text
  */
 export function fromHex(text) {
-    const digits = text.replace(/\s+/g, "");
+    const digits = text.replace(/\|.*|\s+/g, "");
     if (!/^([0-9a-f]{2})*$/i.test(digits))
         throw new Error("The value is not valid hexadecimal. Write each byte as two digits from 0-9 and a-f.");
     return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
@@ -75,6 +93,30 @@ export function fromHex(text) {
 
 /** @param {Bytes} bytes */
 const escaped = (bytes) => Array.from(bytes, (byte) => `\\x${hexPair(byte)}`).join("");
+
+/**
+ * Returns text from which `fromEscaped` restores the bytes. Only line feeds and tabs stay as control characters.
+ * @param {Bytes} bytes
+ */
+export function toEscaped(bytes) {
+    const text = toText(bytes);
+    const plain = (text ?? toBinary(bytes)).replaceAll("\\", "\\\\").replaceAll("\r", "\\r");
+    if (text === null) return plain.replace(/[^\n\t -~]+/g, (run) => escaped(fromBinary(run)));
+    return plain.replace(/(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu, (control) => escaped(fromText(control)));
+}
+
+/** @type {Record<string, string>} */
+const ESCAPES = { "\\": "\\", r: "\r", n: "\n", t: "\t" };
+
+/** @param {string} text */
+export function fromEscaped(text) {
+    const binary = toBinary(fromText(text)).replace(/\\(?:x([0-9a-fA-F]{2})|([\\rnt]))?/g, (_, pair, letter) => {
+        if (!pair && !letter)
+            throw new Error("A backslash must start one of the escapes \\\\, \\r, \\n, \\t and \\xNN.");
+        return pair ? toBinary(fromHex(pair)) : ESCAPES[letter];
+    });
+    return fromBinary(binary);
+}
 
 /**
  * Returns a key as text. Control characters appear as \xNN, and so does all but ASCII if the key is not valid UTF-8.
@@ -114,7 +156,7 @@ export const compactJson = (json) => json.replace(/("(?:[^"\\]|\\.)*")|\s+/g, "$
  */
 export function indentJson(json) {
     let depth = 0;
-    const newline = () => `\n${"  ".repeat(depth)}`;
+    const newline = () => `\n${"  ".repeat(Math.min(depth, INDENT_DEPTH_MAX))}`;
     const tokens = json.match(/"(?:[^"\\]|\\.)*"|[{[]\s*[}\]]|[{}[\],:]|[^\s{}[\],:"]+/g) ?? [];
     /** @param {string} token */
     const print = (token) => {

@@ -1,17 +1,20 @@
 // The editor for a list, set, sorted set, hash or stream. Items are loaded one page at a time.
-/** @import {CollectionType, ItemPage, Target} from "./items.js" */
+/** @import {Change} from "./actions.js" */
+/** @import {CollectionType, Item, ItemFilter, ItemPage, Target} from "./items.js" */
 import { useAccess } from "../base/access.js";
-import { Confirm, ErrorMessage, fieldOf, Pending, SearchInput, ShowMore } from "../base/components.js";
-import { count, Expiry } from "../base/format.js";
-import { html, useEffect, useRef, useState } from "../base/library.js";
-import { navigate } from "../base/route.js";
+import { Dialog, ErrorMessage, fieldOf, Pending, SearchInput, Select, ShowMore } from "../base/components.js";
+import { count, Expiry, shortDuration } from "../base/format.js";
+import { html, useEffect, useMemo, useRef, useState } from "../base/library.js";
+import { ChangeDialog, deletion, expiration, renaming } from "./actions.js";
 import { fromBinary, parseName, percentDecode, percentEncode, toBinary } from "./bytes.js";
-import { FORMATS } from "./formats.js";
-import { readMore, run, TYPES } from "./items.js";
+import { EntryTime, Groups } from "./groups.js";
+import { cellsOf, readMore, run, TYPES } from "./items.js";
 import { readSummary } from "./record.js";
 import { binaryOf, readable } from "./redis.js";
+import { EMPTY, isShort, Preview, submittedBytes, ValueField } from "./viewer.js";
 
 const LABEL_LENGTH_MAX = 80;
+const ORDERS = { ascending: "Lowest first", descending: "Highest first" };
 
 /**
  * Shows a collection's size, which a listing does not contain. `name` is a binary string.
@@ -26,96 +29,126 @@ export function ItemCount({ keyspace, name, etag }) {
 }
 
 /**
- * The properties of a dialog that changes a collection.
- * @typedef {{title: string, verb: string, danger?: boolean, body: Children,
- *     apply: (data: FormData) => Promise<unknown>}} Change
- */
-
-/**
  * @param {Promise<unknown>} write
  * @param {string} message the error if the write has changed nothing
+ * @returns {Promise<undefined>}
  */
 async function expectChange(write, message = "Another client has changed or removed it. Refresh, and try again.") {
     if (!(await write)) throw new Error(message);
 }
 
 /**
+ * The form field for a part of an item, with the binary string that it starts with.
  * @param {string} label
- * @param {string} text
  */
-const inputFor = (label, text, hint = "") =>
-    html`<label>${label}${hint} <${label === "Value" ? "textarea" : "input"} name=${label} class="mono" rows="8"
-        autocapitalize="off" autocomplete="off" spellcheck=${false} defaultValue=${text} /></label>`;
+export function inputFor(label, binary = "") {
+    if (label === "Value") return html`<${ValueField} key=${label} bytes=${binary ? fromBinary(binary) : EMPTY} />`;
+    return html`<label key=${label}>${label} <input name=${label} class="mono" autocapitalize="off" autocomplete="off"
+        spellcheck=${false} required=${label === "Score"} defaultValue=${binary} /></label>`;
+}
+
+/**
+ * Returns the binary string in such a field.
+ * @param {FormData} data
+ * @param {string} label
+ */
+export const submittedInput = (data, label, original = "") =>
+    label === "Value" ? toBinary(submittedBytes(data, fromBinary(original))) : binaryOf(fieldOf(data, label));
 
 /** @type {(type: CollectionType, target: Target) => Change} */
 const addition = ({ noun, inputs, add }, target) => ({
     title: `Add ${noun}`,
     verb: "Add",
-    body: inputs.map((label) => inputFor(label, "")),
+    body: inputs.map((label) => inputFor(label)),
     apply: (data) => {
-        const values = inputs.map((label) => binaryOf(fieldOf(data, label)));
-        return expectChange(add(target, values), `This ${noun} already exists.`);
+        const command = add(inputs.map((label) => submittedInput(data, label)));
+        return expectChange(run(target, ...command), `This ${noun} already exists.`);
     },
 });
 
-/** @type {(type: CollectionType, target: Target, item: string[]) => Change} */
-function modification({ noun, columns, edit }, target, item) {
-    const bytes = fromBinary(item[1]);
-    const isText = FORMATS.text.print(bytes) !== null;
-    const format = isText ? FORMATS.text : FORMATS.hex;
+/** @type {(type: CollectionType, target: Target, item: Item) => Change} */
+const modification = ({ noun, columns, edit }, target, item) => ({
+    title: `Edit ${noun} ${readable(item.name, LABEL_LENGTH_MAX)}`,
+    verb: "Save",
+    body: inputFor(columns[1], item.value),
+    apply: async (data) => {
+        const value = submittedInput(data, columns[1], item.value);
+        if (edit && value !== item.value) await expectChange(edit(target, item, value));
+    },
+});
+
+/** @type {(type: CollectionType, target: Target, item: Item) => Change} */
+function removal({ noun, remove }, target, item) {
+    const lines = cellsOf(item).map((cell) => readable(cell, LABEL_LENGTH_MAX));
     return {
-        title: `Edit ${noun} ${readable(item[0], LABEL_LENGTH_MAX)}`,
-        verb: "Save",
-        body: inputFor(columns[1], format.print(bytes) ?? "", isText ? "" : " (hexadecimal)"),
-        apply: async (data) => {
-            const value = toBinary(format.parse(fieldOf(data, columns[1])));
-            if (edit && value !== item[1]) await expectChange(edit(target, item, value));
-        },
+        title: `Remove this ${noun}?`,
+        verb: "Remove",
+        danger: true,
+        body: html`<pre>${lines.join("\n")}</pre>`,
+        apply: () => expectChange(remove(target, item)),
     };
 }
 
-/** @type {(type: CollectionType, target: Target, item: string[]) => Change} */
-const removal = ({ noun, remove }, target, item) => ({
-    title: `Remove this ${noun}?`,
-    verb: "Remove",
-    danger: true,
-    body: html`<pre>${item.map((cell) => readable(cell, LABEL_LENGTH_MAX)).join("\n")}</pre>`,
-    apply: () => expectChange(remove(target, item)),
-});
-
-/** @type {(target: Target) => Change} */
-const expiration = (target) => ({
-    title: "Set the TTL",
-    verb: "Save",
-    body: html`<label>Seconds until the key is deleted <input name="ttl" type="number" min="1" placeholder="Never" /></label>`,
-    apply: (data) => {
-        const seconds = Number(fieldOf(data, "ttl"));
-        return seconds ? run(target, "EXPIRE", seconds) : run(target, "PERSIST");
-    },
-});
-
-/** @type {(target: Target) => Change} */
-const deletion = (target) => ({
-    title: "Delete this key?",
-    verb: "Delete",
-    danger: true,
-    body: html`<p>The key ${readable(target.key, LABEL_LENGTH_MAX)} and all its items will be deleted from the keyspace ${target.keyspace}.</p>`,
-    apply: () => run(target, "DEL"),
-});
+/** @param {CollectionType} type */
+const hasMembers = (type) => type.columns[0] === "Member";
 
 /**
- * Loads the items that contain `text`, and starts again whenever the summary has been reloaded.
+ * Returns the label and the binary string of each part of an item that holds the application's data.
+ * @param {CollectionType} type
+ * @param {Item} item
+ */
+function contentsOf(type, { name, value = "", fields }) {
+    if (fields) return fields.map(([field, content]) => [readable(field, LABEL_LENGTH_MAX), content]);
+    return hasMembers(type) ? [["Member", name]] : [["Value", value]];
+}
+
+/** @param {{type: CollectionType, item: Item, onClose: () => void}} props */
+function ItemDialog({ type, item, onClose }) {
+    // Each viewer has a form of its own, which keeps its radio buttons apart from the others.
+    const viewers = useMemo(
+        () =>
+            contentsOf(type, item).map(
+                ([label, binary]) =>
+                    html`<form><${ValueField} label=${label} bytes=${fromBinary(binary)} readOnly /></form>`,
+            ),
+        [item],
+    );
+    /** @param {() => void} close */
+    const content = (close) =>
+        html`${viewers}<p class="row end"><button type="button" onClick=${close}>Close</button></p>`;
+    return html`<${Dialog} title=${readable(item.name, LABEL_LENGTH_MAX)} content=${content} onClose=${onClose} />`;
+}
+
+/** @param {{type: CollectionType, item: Item, hasTtls: boolean, children: Children}} props */
+function ItemRow({ type, item, hasTtls, children }) {
+    const { name, value, fields, ttlMs } = item;
+    const isBrief = contentsOf(type, item).every(([, binary]) => isShort(binary));
+    const pairs = fields?.map(
+        ([field, binary]) => html`<div>${readable(field)}: <${Preview} binary=${binary} /></div>`,
+    );
+    const content = html`<td class=${`mono content${isBrief ? "" : " long"}`}>${pairs ?? html`<${Preview} binary=${hasMembers(type) ? name : value} />`}</td>`;
+    return html`<tr>
+        ${!hasMembers(type) && html`<td class="mono name">${readable(name)}${fields && html`<${EntryTime} id=${name} />`}</td>`}
+        ${content}
+        ${hasMembers(type) && value !== undefined && html`<td class="mono score">${value}</td>`}
+        ${hasTtls && html`<td class="ttl">${ttlMs === undefined ? "–" : shortDuration(ttlMs / 1000)}</td>`}
+        <td class="buttons">${children}</td>
+    </tr>`;
+}
+
+/**
+ * Loads the items that pass the filter, and starts again whenever the summary has been reloaded.
  * @param {Target} target
  * @param {CollectionSummary} summary
- * @param {string} text
+ * @param {ItemFilter} filter
  */
-function useItems(target, summary, text) {
+function useItems(target, summary, filter) {
     const [state, setState] = useState(/** @type {{page?: ItemPage, error?: Error}} */ ({}));
     const latest = useRef(0);
     /** @param {ItemPage} from */
     const load = async (from) => {
         const number = ++latest.current;
-        const result = await readMore(TYPES[summary.type], target, from, text).then(
+        const result = await readMore(TYPES[summary.type], target, from, filter).then(
             (page) => ({ page, error: undefined }),
             (error) => ({ error }),
         );
@@ -123,8 +156,17 @@ function useItems(target, summary, text) {
     };
     useEffect(() => {
         load({ items: [], next: "" });
-    }, [summary, text]);
+    }, [summary, filter]);
     return { ...state, load };
+}
+
+/** @param {{update: (change: Partial<ItemFilter>) => void}} props */
+function ScoreFilters({ update }) {
+    return html`<div class="row fields scores">
+        <${Select} label="Order" options=${ORDERS} onChange=${(event) => update({ isDescending: event.currentTarget.value === "descending" })} />
+        <label>Minimum <${SearchInput} placeholder="-inf" search=${(/** @type {string} */ min) => update({ min: min.trim() })} /></label>
+        <label>Maximum <${SearchInput} placeholder="+inf" search=${(/** @type {string} */ max) => update({ max: max.trim() })} /></label>
+    </div>`;
 }
 
 /** @param {{keyspace: Keyspace, name: string, summary: CollectionSummary, reload: () => void, onChanged: () => void}} props */
@@ -132,43 +174,50 @@ export function Collection({ keyspace, name, summary, reload, onChanged }) {
     const type = TYPES[summary.type];
     const target = { keyspace: keyspace.name, key: toBinary(percentDecode(name)) };
     const { canWrite } = useAccess();
-    const [text, setText] = useState("");
+    const [filter, setFilter] = useState({ text: "", isDescending: false, min: "", max: "" });
     const [change, setChange] = useState(/** @type {Change | null} */ (null));
-    const { page, error, load } = useItems(target, summary, parseName(text));
+    const [viewed, setViewed] = useState(/** @type {Item | null} */ (null));
+    const { page, error, load } = useItems(target, summary, filter);
     if (!page) return html`<${Pending} error=${error} retry=${reload} />`;
-    /** @param {FormData} data */
-    const apply = async (data) => {
-        await change?.apply(data);
-        onChanged();
-        // A collection is deleted with its last item.
-        if (await run(target, "EXISTS").catch(() => true)) reload();
-        else navigate("keys", keyspace.name);
-    };
-    /** @type {(label: string, describe: () => Change, item?: string[]) => Children} */
-    const opener = (label, describe, item) =>
-        html`<button type="button" class=${item && "plain"} aria-label=${item && `${label} ${readable(item[0], LABEL_LENGTH_MAX)}`}
-            onClick=${() => setChange(describe())}>${label}</button>`;
+    /** @param {Partial<ItemFilter>} changed */
+    const update = (changed) => setFilter((old) => ({ ...old, ...changed }));
+    /** @type {(label: string, onClick: () => void, item?: Item) => Children} */
+    const opener = (label, onClick, item) =>
+        html`<button type="button" class=${item && "plain"} aria-label=${item && `${label} ${readable(item.name, LABEL_LENGTH_MAX)}`}
+            onClick=${onClick}>${label}</button>`;
+    const hasTtls = page.items.some(({ ttlMs }) => ttlMs !== undefined);
     const rows = page.items.map(
-        (item) => html`<tr>${item.map((cell) => html`<td class="mono"><div>${readable(cell)}</div></td>`)}
-            ${canWrite && html`<td>${type.edit && opener("Edit", () => modification(type, target, item), item)}${opener("Remove", () => removal(type, target, item), item)}</td>`}</tr>`,
+        (item) => html`<${ItemRow} ...${{ type, item, hasTtls }}>
+            ${opener("View", () => setViewed(item), item)}
+            ${canWrite && type.edit && opener("Edit", () => setChange(modification(type, target, item)), item)}
+            ${canWrite && opener("Remove", () => setChange(removal(type, target, item)), item)}
+        <//>`,
     );
     const actions = [
-        opener(`Add ${type.noun}`, () => addition(type, target)),
-        opener("Set TTL", () => expiration(target)),
-        opener("Delete", () => deletion(target)),
+        opener(`Add ${type.noun}`, () => setChange(addition(type, target))),
+        opener("Set TTL", () => setChange(expiration(target, summary.expires))),
+        opener("Rename", () => setChange(renaming(target))),
+        opener("Delete", () => setChange(deletion(target, "all its items"))),
     ];
+    const classes = hasMembers(type) ? ["content", "score"] : ["name", "content"];
+    const isFiltered = filter.text || filter.min || filter.max;
     return html`
         <p class="quiet">${type.label} · ${count(summary.count, type.noun)}
             ${summary.expires && html` · <${Expiry} time=${summary.expires} />`}</p>
         <p class="row"><button type="button" onClick=${reload}>Refresh</button>${canWrite && actions}</p>
-        <${SearchInput} aria-label="Search the items" placeholder="Search the items, and press Enter" search=${setText} />
-        <table class=${`collection ${summary.type}`} aria-label="Items">
-            <thead><tr>${type.columns.map((column) => html`<th scope="col">${column}</th>`)}
-                ${canWrite && html`<th scope="col"><span class="hidden">Actions</span></th>`}</tr></thead>
+        ${summary.type === "stream" && html`<${Groups} target=${target} summary=${summary} />`}
+        ${summary.type === "zset" && html`<${ScoreFilters} update=${update} />`}
+        <${SearchInput} aria-label="Search the items" placeholder="Search the items, and press Enter"
+            search=${(/** @type {string} */ text) => update({ text: parseName(text) })} />
+        <${ErrorMessage} error=${error} />
+        <table class=${`collection ${summary.type}${canWrite ? "" : " read-only"}`} aria-label="Items">
+            <thead><tr>${type.columns.map((column, at) => html`<th scope="col" class=${classes[at]}>${column}</th>`)}
+                ${hasTtls && html`<th scope="col" class="ttl">TTL</th>`}
+                <th scope="col" class="buttons"><span class="hidden">Actions</span></th></tr></thead>
             <tbody>${rows}</tbody>
         </table>
-        ${text && rows.length === 0 && html`<p role="status">No item ${page.next !== null && "so far "}contains this text.</p>`}
-        <${ErrorMessage} error=${error} />
+        ${isFiltered && rows.length === 0 && html`<p role="status">No item ${page.next !== null && "so far "}matches.</p>`}
         <${ShowMore} load=${page.next === null ? null : () => load(page)} />
-        ${change && html`<${Confirm} ...${change} action=${apply} onClose=${() => setChange(null)}>${change.body}<//>`}`;
+        ${viewed && html`<${ItemDialog} type=${type} item=${viewed} onClose=${() => setViewed(null)} />`}
+        ${change && html`<${ChangeDialog} ...${{ change, target, reload, onChanged }} onClose=${() => setChange(null)} />`}`;
 }

@@ -1,14 +1,18 @@
-// The Console view, which runs Redis commands. Its history stays in memory, because commands can hold secrets.
+// The Console view, which runs Redis commands. Its history ends with the browser tab, because commands can hold secrets.
 import { useAccess } from "../base/access.js";
 import { Confirm, Form, fieldOf, Pending } from "../base/components.js";
 import { html, useEffect, useRef, useState } from "../base/library.js";
 import { navigate } from "../base/route.js";
+import { remembered, savedLines, saveLines } from "../base/tab.js";
+import { complete, lookUp, useCommandDocs } from "./completion.js";
 import { useKeyspaces } from "./keys.js";
 import { binaryOf, pipeline, readable } from "./redis.js";
 
 /** @typedef {{text: string, commands: string[][], replaced?: string}} Input */
+/** @typedef {{text: string, isError: boolean}} Printed */
 
 const HISTORY_MAX = 100;
+const SUGGESTIONS_MAX = 12;
 const ELEMENTS_MAX = 1000;
 const REPLY_LENGTH_MAX = 50000;
 
@@ -97,38 +101,76 @@ function print(reply) {
     return lines.join("\n") || "(empty array)";
 }
 
-/** @param {{history: string[], submit: (data: FormData) => Promise<unknown>}} props */
-function Prompt({ history, submit }) {
+/** @param {ReturnType<typeof lookUp> & {choose: (line: string) => void}} props */
+function Suggestions({ matches, named, choose }) {
+    const buttons = matches
+        .slice(0, SUGGESTIONS_MAX)
+        .map(
+            ({ name, summary }) =>
+                html`<button type="button" key=${name} title=${summary} onClick=${() => choose(`${name} `)}>${name}</button>`,
+        );
+    return html`<div class="hints">
+        <div aria-live="polite">${named && html`<p><code><strong>${named.name}</strong> ${named.syntax}</code><br /><span class="quiet">${named.summary}</span></p>`}</div>
+        ${
+            buttons.length > 0 &&
+            html`<p class="row suggestions mono" role="group" aria-label="Completions">${buttons}
+            ${matches.length > SUGGESTIONS_MAX && html`<span class="quiet">and ${matches.length - SUGGESTIONS_MAX} more</span>`}</p>`
+        }
+    </div>`;
+}
+
+/** @param {{keyspace: string, history: string[], submit: (data: FormData) => Promise<unknown>}} props */
+function Prompt({ keyspace, history, submit }) {
+    const docs = useCommandDocs(keyspace);
+    // Only the last line is completed.
+    const [line, setLine] = useState("");
+    const { matches, named } = lookUp(docs, line);
     const field = useRef(/** @type {HTMLTextAreaElement | null} */ (null));
     const recalled = useRef(0);
     useEffect(() => {
         recalled.current = history.length;
         field.current?.form?.scrollIntoView({ block: "nearest" });
     }, [history]);
+    /** @param {string} completed */
+    const choose = (completed) => {
+        const input = field.current;
+        if (!input) return;
+        input.value = input.value.slice(0, input.value.lastIndexOf("\n") + 1) + completed;
+        input.focus();
+        setLine(completed);
+    };
+    /** @param {string} text */
+    const onText = (text) => setLine(text.slice(text.lastIndexOf("\n") + 1));
     /** @param {KeyboardEvent & {currentTarget: HTMLTextAreaElement}} event */
     const onKeyDown = (event) => {
         const { key, currentTarget: input } = event;
         const step = { ArrowUp: -1, ArrowDown: 1 }[key];
         if (event.shiftKey || event.ctrlKey || event.metaKey || event.isComposing) return;
         if (key === "Enter") input.form?.requestSubmit();
+        else if (key === "Tab" && matches.length > 0 && !line.endsWith(" ")) choose(complete(matches, line));
         else if (step && input.value === (history[recalled.current] ?? "")) {
             recalled.current = Math.max(0, Math.min(recalled.current + step, history.length));
             input.value = history[recalled.current] ?? "";
+            onText(input.value);
         } else return;
         event.preventDefault();
     };
-    return html`<${Form} class="row fields" submit=${submit}>
+    return html`<${Form} class="row fields" submit=${submit} onReset=${() => setLine("")}>
         <label>Redis command <textarea name="command" class="mono" rows="2" ref=${field} required autofocus
-            autocapitalize="off" spellcheck=${false} placeholder="LRANGE jobs 0 9" onKeyDown=${onKeyDown}></textarea></label>
+            autocapitalize="off" spellcheck=${false} placeholder="LRANGE jobs 0 9" onKeyDown=${onKeyDown}
+            onInput=${(event) => onText(event.currentTarget.value)}></textarea></label>
         <button class="primary">Run</button>
-    <//>`;
+    <//>
+    <${Suggestions} ...${{ matches, named, choose }} />`;
 }
 
 /** @param {ViewProps} props */
 export function Console({ route: [keyspaceName] }) {
-    const { keyspaces, error, reload } = useKeyspaces(useAccess().keyspaces);
-    const [log, setLog] = useState(/** @type {Children[]} */ ([]));
-    const [history, setHistory] = useState(/** @type {string[]} */ ([]));
+    const access = useAccess();
+    const { keyspaces, error, reload } = useKeyspaces(access.keyspaces);
+    const log = remembered("console", () => /** @type {{command: string, replies: Printed[]}[]} */ ([]));
+    const historyName = `console ${access.user}`;
+    const [history, setHistory] = useState(() => savedLines(historyName));
     const [unconfirmed, setUnconfirmed] = useState(/** @type {Input | null} */ (null));
     if (!keyspaces) return html`<${Pending} error=${error} retry=${reload} />`;
     const names = keyspaces.filter(({ family }) => !family).map(({ name }) => name);
@@ -136,11 +178,13 @@ export function Console({ route: [keyspaceName] }) {
     if (!keyspace) return html`<h1>Console</h1><p>This node has no Redis database that you can use.</p>`;
     /** @param {Input} input */
     const run = async ({ text, commands }) => {
-        const replies = await pipeline(keyspace, commands);
-        const entry = html`<pre><strong>${`${keyspace}> ${text}`}</strong>
-            ${replies.map((reply) => html`<div class=${reply instanceof Error ? "error" : undefined}>${print(reply)}</div>`)}</pre>`;
-        setLog((old) => [...old, entry].slice(-HISTORY_MAX));
-        setHistory((old) => [...old, text].slice(-HISTORY_MAX));
+        const replies = await pipeline(keyspace, commands, { isRecorded: true });
+        const printed = replies.map((reply) => ({ text: print(reply), isError: reply instanceof Error }));
+        log.push({ command: `${keyspace}> ${text}`, replies: printed });
+        log.splice(0, log.length - HISTORY_MAX);
+        const lines = [...history.filter((earlier) => earlier !== text), text].slice(-HISTORY_MAX);
+        saveLines(historyName, lines);
+        setHistory(lines);
     };
     /** @param {FormData} data */
     const submit = async (data) => {
@@ -149,14 +193,18 @@ export function Console({ route: [keyspaceName] }) {
         if (replaced || input.commands.some(isDestructive)) setUnconfirmed({ ...input, replaced });
         else await run(input);
     };
+    const entries = log.map(
+        ({ command, replies }) => html`<pre><strong>${command}</strong>
+            ${replies.map(({ text, isError }) => html`<div class=${isError ? "error" : undefined}>${text}</div>`)}</pre>`,
+    );
     const isGlobal = unconfirmed?.commands.some(([name]) => name.toUpperCase() === "FLUSHALL");
     return html`
         <h1>Console</h1>
         <label class="short">Keyspace <select value=${keyspace} onChange=${(event) => navigate("console", event.currentTarget.value)}>
             ${names.map((name) => html`<option key=${name}>${name}</option>`)}</select></label>
-        <div role="log" aria-label="Replies" class=${log.length > 0 ? "card replies-log" : undefined}>${log}</div>
-        <${Prompt} history=${history} submit=${submit} />
-        <p class="quiet">Enter runs the command, Shift+Enter adds another, and the up arrow recalls earlier ones.</p>
+        <div role="log" aria-label="Replies" class=${log.length > 0 ? "card replies-log" : undefined}>${entries}</div>
+        <${Prompt} keyspace=${keyspace} history=${history} submit=${submit} />
+        <p class="quiet">Tab completes a command's name, Enter runs it, Shift+Enter adds another, and the up arrow recalls earlier ones.</p>
         ${
             unconfirmed &&
             html`<${Confirm} title="Run this command?" verb="Run" danger action=${() => run(unconfirmed)} onClose=${() => setUnconfirmed(null)}>

@@ -1,16 +1,22 @@
 // The editor for one key. Saving and deleting are conditional on the version that the user has seen.
+/** @import {Change} from "./actions.js" */
 import { useAccess } from "../base/access.js";
-import { ActionButton, Confirm, ErrorMessage, Form, fieldOf, Pending } from "../base/components.js";
+import { ActionButton, Confirm, Form, fieldOf, Pending, Select } from "../base/components.js";
 import { drafts } from "../base/drafts.js";
 import { count, Expiry, size } from "../base/format.js";
 import { html, useCallback, useEffect, useLayoutEffect, useRef, useState } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
 import { urlOf } from "../base/url.js";
-import { fromText, fullName, percentDecode, percentEncode, shortName } from "./bytes.js";
-import { Collection } from "./collection.js";
-import { display, FORMATS } from "./formats.js";
+import { ChangeDialog, deletion, expiration, renaming } from "./actions.js";
+import { fromText, fullName, percentDecode, percentEncode, shortName, toBinary } from "./bytes.js";
+import { Collection, inputFor, submittedInput } from "./collection.js";
+import { display } from "./formats.js";
+import { run, TYPE_LABELS, TYPES } from "./items.js";
 import { isAddressable, pathOf, readAnyType, readIfExists, remove, write } from "./record.js";
+import { call } from "./redis.js";
 import { WriteState } from "./state.js";
+import { remainingTtl, submittedTtl, TtlField } from "./ttl.js";
+import { EMPTY, submittedBytes, ValueField } from "./viewer.js";
 
 /**
  * `name` is the percent-encoded key.
@@ -19,14 +25,6 @@ import { WriteState } from "./state.js";
 
 const PRECONDITION_FAILED = 412;
 const NOT_FOUND = 404;
-const EMPTY = new Uint8Array();
-const MINUTE = 60;
-const TTLS = [
-    [MINUTE, "In 1 minute"],
-    [60 * MINUTE, "In 1 hour"],
-    [24 * 60 * MINUTE, "In 1 day"],
-    [30 * 24 * 60 * MINUTE, "In 30 days"],
-];
 
 /** @param {string} name */
 const labelOf = (name) => shortName(percentDecode(name));
@@ -40,81 +38,8 @@ const draftIdOf = (keyspace, name) => `key ${keyspace.name} ${name}`;
 const NOT_ADDRESSABLE =
     "The page cannot open this key, because a URL cannot contain it. Use the console or a Redis client.";
 
-/**
- * Selects a TTL. The default is to keep the key's current expiry time.
- * @param {{expires?: string | null}} props
- */
-function ExpiryField({ expires }) {
-    return html`<label>Expires
-        <select name="ttl">
-            ${expires && html`<option value="unchanged">${new Date(expires).toLocaleString()} (unchanged)</option>`}
-            <option value="">Never</option>
-            ${TTLS.map(([seconds, label]) => html`<option value=${seconds}>${label}</option>`)}
-        </select>
-    </label>`;
-}
-
-/** @param {string | null} [expires] */
-function remainingTtl(expires) {
-    return expires ? Math.max(1, Math.ceil((new Date(expires).getTime() - Date.now()) / 1000)) : null;
-}
-
-/**
- * @param {FormData} data
- * @param {string | null} [expires] the key's current expiry time
- */
-function ttlOf(data, expires) {
-    const choice = fieldOf(data, "ttl");
-    if (choice === "unchanged") return remainingTtl(expires);
-    return choice ? Number(choice) : null;
-}
-
-/** @param {FormData | URLSearchParams} data */
-const inputOf = (data) => ({ format: fieldOf(data, "format"), text: fieldOf(data, "value") });
-
-/**
- * Converts the editor's text to bytes. Unedited text yields the original bytes, so saving does not reformat JSON.
- * @param {{format: string, text: string}} input
- * @param {Bytes} original
- */
-function bytesOf({ format, text }, original) {
-    return text === FORMATS[format].print(original) ? original : FORMATS[format].parse(text, original);
-}
-
-/**
- * A text area with a format selector. Switching the format converts the text.
- * @param {{bytes: Bytes, draftId: string, onFormatChange?: () => void}} props
- */
-function ValueField({ bytes, draftId, onFormatChange }) {
-    const [input, setInput] = useState(() => {
-        const draft = drafts.get(draftId);
-        return draft ? inputOf(draft) : display(bytes);
-    });
-    const [error, setError] = useState(/** @type {Error | null} */ (null));
-    const { canWrite } = useAccess();
-    /** @param {string} format */
-    const switchTo = (format) => {
-        try {
-            const text = FORMATS[format].print(bytesOf(input, bytes));
-            if (text === null) throw new Error(`This value cannot be displayed as ${FORMATS[format].label}.`);
-            setInput({ format, text });
-            onFormatChange?.();
-            setError(null);
-        } catch (thrown) {
-            setError(thrown);
-        }
-    };
-    const choices = Object.entries(FORMATS).map(
-        ([format, { label }]) => html`<label><input type="radio" name="format" value=${format}
-            checked=${format === input.format} onChange=${() => switchTo(format)} /> ${label}</label>`,
-    );
-    // Switching the format is not an edit, so the selector's input events must not create a draft.
-    return html`
-        <fieldset class="choice" onInput=${(event) => event.stopPropagation()}><legend>Format</legend>${choices}</fieldset>
-        <${ErrorMessage} error=${error} />
-        <label>Value <textarea name="value" class="mono" rows="10" spellcheck=${false} readonly=${!canWrite} value=${input.text}
-            onInput=${(event) => setInput({ ...input, text: event.currentTarget.value })}></textarea></label>`;
-}
+/** @type {(keyspace: Keyspace, name: string) => import("./items.js").Target} */
+const targetOf = (keyspace, name) => ({ keyspace: keyspace.name, key: toBinary(percentDecode(name)) });
 
 /** @param {{record: LoadedRecord, keep: (version: ValueVersion) => Promise<void>}} props */
 function Conflicts({ record, keep }) {
@@ -140,8 +65,8 @@ function CurrentValue({ record }) {
         ${record.bytes && html`<pre>${display(record.bytes).text}</pre>`}</div>`;
 }
 
-/** @param {EditorProps & {record: LoadedRecord, reload: () => void}} props */
-function EditForm({ keyspace, name, record, reload, onChanged }) {
+/** @param {EditorProps & {record: LoadedRecord, reload: () => void, onRename: () => void}} props */
+function EditForm({ keyspace, name, record, reload, onChanged, onRename }) {
     const draftId = draftIdOf(keyspace, name);
     const { canWrite } = useAccess();
     const [isDeleting, setDeleting] = useState(false);
@@ -176,7 +101,7 @@ function EditForm({ keyspace, name, record, reload, onChanged }) {
         onChanged();
     };
     /** @param {FormData} data */
-    const submit = (data) => save(bytesOf(inputOf(data), record.bytes), ttlOf(data, record.expires));
+    const submit = (data) => save(submittedBytes(data, record.bytes), submittedTtl(data, record.expires));
     /** @param {ValueVersion} version */
     const keep = (version) => save(version.bytes, remainingTtl(version.expires));
     const revert = () => {
@@ -195,15 +120,16 @@ function EditForm({ keyspace, name, record, reload, onChanged }) {
         : record.state;
     const buttons = html`<button class="primary">Save</button>
         <button type="button" onClick=${revert}>Revert</button>
+        ${keyspace.mode === "strong" && html`<button type="button" onClick=${onRename}>Rename</button>`}
         <button type="button" onClick=${() => setDeleting(true)}>Delete</button>`;
     return html`
         <p class="quiet">${size(record.bytes.length)}${record.state && html` · ${state}`}
             ${record.expires && html` · <${Expiry} time=${record.expires} />`}</p>
         <${Conflicts} record=${record} keep=${keep} />
-        <${Form} key=${`${record.etag} ${reverts}`} draftId=${draftId} submit=${submit} onInput=${() => setSaved(false)}>
+        <${Form} key=${`${record.etag} ${record.expires} ${reverts}`} draftId=${draftId} submit=${submit} onInput=${() => setSaved(false)}>
             <input type="hidden" name="etag" value=${draftEtag ?? record.etag} />
-            <${ValueField} bytes=${record.bytes} draftId=${draftId} onFormatChange=${() => setSaved(false)} />
-            ${canWrite && html`<${ExpiryField} expires=${record.expires} />`}
+            <${ValueField} bytes=${record.bytes} draftId=${draftId} readOnly=${!canWrite} onFormatChange=${() => setSaved(false)} />
+            ${canWrite && html`<${TtlField} expires=${record.expires} />`}
             ${newer && html`<${CurrentValue} record=${newer} />`}
             <p class="row">${canWrite && buttons}
                 <a href=${urlOf(pathOf(keyspace, name))} download=${labelOf(name)}>Download</a>
@@ -232,11 +158,26 @@ function Panel({ keyspace, title, children }) {
     </section>`;
 }
 
+/** @param {{keyspace: Keyspace, name: string, record: UnloadedRecord, start: (change: Change) => void}} props */
+function LargeValue({ keyspace, name, record, start }) {
+    const { canWrite } = useAccess();
+    const target = targetOf(keyspace, name);
+    const buttons = html`<p class="row">
+        <button type="button" onClick=${() => start(expiration(target, record.expires))}>Set TTL</button>
+        <button type="button" onClick=${() => start(renaming(target))}>Rename</button>
+        <button type="button" onClick=${() => start(deletion(target, "its value"))}>Delete</button></p>`;
+    return html`<p>This value is too large to display (${size(record.size)}). <a href=${urlOf(pathOf(keyspace, name))} download=${labelOf(name)}>Download it</a></p>
+        ${record.expires && html`<p class="quiet sentence"><${Expiry} time=${record.expires} /></p>`}
+        ${canWrite && keyspace.mode === "strong" && buttons}`;
+}
+
 /** @param {EditorProps} props */
 export function Editor({ keyspace, name, onChanged }) {
     const [content, setContent] = useState(/** @type {{record?: KeyRecord, summary?: CollectionSummary}} */ ({}));
     const { record, summary } = content;
     const [error, setError] = useState(/** @type {Error | null} */ (null));
+    const [change, setChange] = useState(/** @type {Change | null} */ (null));
+    const target = targetOf(keyspace, name);
     const load = useCallback(() => {
         if (!isAddressable(name)) return;
         readAnyType(keyspace, name)
@@ -256,11 +197,9 @@ export function Editor({ keyspace, name, onChanged }) {
         ${full !== labelOf(name) && html`<details><summary>Full key</summary><pre>${full}</pre></details>`}
         ${isAddressable(name) ? (error || !(record || summary)) && html`<${Pending} error=${error} retry=${load} />` : html`<p>${NOT_ADDRESSABLE}</p>`}
         ${summary && html`<${Collection} key=${summary.type} ...${{ keyspace, name, summary, onChanged }} reload=${load} />`}
-        ${record?.bytes && html`<${EditForm} ...${{ keyspace, name, record, onChanged }} reload=${load} />`}
-        ${
-            record?.bytes === null &&
-            html`<p>This value is too large to display (${size(record.size)}). <a href=${urlOf(pathOf(keyspace, name))} download=${labelOf(name)}>Download it</a></p>`
-        }
+        ${record?.bytes && html`<${EditForm} ...${{ keyspace, name, record, onChanged }} reload=${load} onRename=${() => setChange(renaming(target))} />`}
+        ${record?.bytes === null && html`<${LargeValue} ...${{ keyspace, name, record }} start=${setChange} />`}
+        ${change && html`<${ChangeDialog} ...${{ change, target, onChanged }} reload=${load} onClose=${() => setChange(null)} />`}
     <//>`;
 }
 
@@ -278,17 +217,34 @@ export function UnsavedKeys({ keyspace, openName }) {
 }
 
 /**
+ * Creates a collection with its first item, because an empty one cannot exist.
+ * @param {import("./items.js").Target} target
+ * @param {import("./items.js").CollectionType} type
+ * @param {FormData} data
+ */
+async function createCollection(target, { inputs, add }, data) {
+    const ttl = submittedTtl(data);
+    const [command, ...words] = add(inputs.map((label) => submittedInput(data, label)));
+    if (await run(target, "EXISTS")) throw new Error("A key with this name already exists.");
+    const expiry = ttl === null ? [] : [["EXPIRE", target.key, ttl]];
+    await call(target.keyspace, ["MULTI"], [command, target.key, ...words], ...expiry, ["EXEC"]);
+}
+
+/**
  * The form that creates a key. It fails if the key already exists.
  * @param {Omit<EditorProps, "name">} props
  */
 export function NewKey({ keyspace, onChanged }) {
     const draftId = `new key ${keyspace.name}`;
     const { prefix } = useAccess();
+    const [typeName, setTypeName] = useState(() => drafts.get(draftId)?.get("type") ?? "string");
+    const type = TYPES[typeName];
     /** @param {FormData} data */
     const submit = async (data) => {
         const key = percentEncode(fromText(fieldOf(data, "key")));
         if (!isAddressable(key)) throw new Error(NOT_ADDRESSABLE);
-        await write(keyspace, key, bytesOf(inputOf(data), EMPTY), null, ttlOf(data));
+        if (type) await createCollection(targetOf(keyspace, key), type, data);
+        else await write(keyspace, key, submittedBytes(data, EMPTY), null, submittedTtl(data));
         onChanged();
         navigate("keys", keyspace.name, key);
     };
@@ -296,11 +252,15 @@ export function NewKey({ keyspace, onChanged }) {
         drafts.delete(draftId);
         navigate("keys", keyspace.name);
     };
+    const fields = (type?.inputs ?? ["Value"]).map((label) =>
+        label === "Value" ? html`<${ValueField} key=${label} bytes=${EMPTY} draftId=${draftId} />` : inputFor(label),
+    );
     return html`<${Panel} keyspace=${keyspace} title=${`New key in ${keyspace.name}`}>
         <${Form} draftId=${draftId} submit=${submit}>
             <label>Key <input name="key" required autofocus autocapitalize="off" autocomplete="off" defaultValue=${prefix} /></label>
-            <${ValueField} bytes=${EMPTY} draftId=${draftId} />
-            <${ExpiryField} />
+            ${keyspace.mode === "strong" && html`<${Select} label="Type" name="type" options=${TYPE_LABELS} onChange=${(event) => setTypeName(event.currentTarget.value)} />`}
+            ${fields}
+            <${TtlField} />
             <p class="row"><button class="primary">Save</button><button type="button" onClick=${cancel}>Cancel</button></p>
         <//>
     <//>`;

@@ -1,5 +1,9 @@
-// The formats in which the editor displays a value: text, JSON and hexadecimal.
-import { compactJson, fromHex, fromText, indentJson, toHex, toText } from "./bytes.js";
+// The formats in which the page displays a value.
+import { compactJson, fromEscaped, fromHex, fromText, indentJson, toEscaped, toHex, toText } from "./bytes.js";
+import { printMessagePack } from "./messagepack.js";
+
+// A value is shown as escaped text if at least this part of it is printable.
+const PRINTABLE_FRACTION_MIN = 0.8;
 
 /** @param {string} text */
 function isJsonObject(text) {
@@ -35,9 +39,10 @@ function fromJson(text, original) {
 }
 
 /**
- * `print` returns null if the format cannot represent the bytes. `parse` throws if the text is invalid.
+ * `print` returns null if the format cannot represent the bytes. `parse` throws if the text is invalid, and is missing
+ * if the format is read-only.
  * @type {Record<string, {label: string, print: (bytes: Bytes) => string | null,
- *     parse: (text: string, original?: Bytes) => Bytes}>}
+ *     parse?: (text: string, original?: Bytes) => Bytes}>}
  */
 export const FORMATS = {
     text: { label: "Text", print: editableText, parse: fromText },
@@ -49,7 +54,9 @@ export const FORMATS = {
         },
         parse: fromJson,
     },
+    escaped: { label: "Escaped", print: toEscaped, parse: fromEscaped },
     hex: { label: "Hexadecimal", print: toHex, parse: fromHex },
+    messagepack: { label: "MessagePack", print: printMessagePack },
 };
 
 /**
@@ -57,9 +64,15 @@ export const FORMATS = {
  * @param {Bytes} bytes
  */
 export function display(bytes) {
-    for (const format of ["json", "text"]) {
-        const text = FORMATS[format].print(bytes);
-        if (text !== null) return { format, text };
+    const text = toText(bytes);
+    const isPlain = text !== null && !/(?![\n\t])[\p{Cc}\p{Bidi_Control}]/u.test(text);
+    for (const format of isPlain ? ["json", "text"] : ["messagepack"]) {
+        const printed = FORMATS[format].print(bytes);
+        if (printed !== null) return { format, text: printed };
     }
-    return { format: "hex", text: toHex(bytes) };
+    const isPrintable = (/** @type {number} */ byte) =>
+        (byte >= 0x20 && (byte < 0x7f || text !== null)) || [0x09, 0x0a, 0x0d].includes(byte);
+    if (bytes.filter(isPrintable).length < PRINTABLE_FRACTION_MIN * bytes.length)
+        return { format: "hex", text: toHex(bytes) };
+    return { format: "escaped", text: toEscaped(bytes) };
 }

@@ -7,16 +7,13 @@ import { html, useEffect, useState } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
 import { fromBinary, parseName, percentDecode, percentEncode, toBinary } from "./bytes.js";
 import { Editor, NewKey, UnsavedKeys } from "./editor.js";
-import { TYPES } from "./items.js";
+import { TYPE_LABELS } from "./items.js";
 import { isSearch } from "./listing.js";
+import { PurgeButton } from "./purge.js";
 import { RejectedWrites } from "./rejected.js";
 import { Tree } from "./tree.js";
 
-const TYPE_OPTIONS = {
-    "": "Any",
-    string: "String",
-    ...Object.fromEntries(Object.entries(TYPES).map(([type, { label }]) => [type, label])),
-};
+const TYPE_OPTIONS = { "": "Any", ...TYPE_LABELS };
 
 /**
  * Returns the keyspaces to offer in the selector. A family (a keyspace that is divided into channels) is replaced by
@@ -92,12 +89,13 @@ export function Keys({ route: [keyspaceName, name, action] }) {
             <label>Pattern <${SearchInput} placeholder="*:failed" disabled=${keyspace.family} search=${setPattern} /></label>
             <${Select} label="Type" options=${TYPE_OPTIONS} disabled=${keyspace.family} onChange=${(event) => setType(event.currentTarget.value)} />
             <label class="option"><input type="checkbox" checked=${range.hasFolders} disabled=${isSearch(range)} onChange=${() => setHasFolders(!hasFolders)} /> Folders</label>
+            ${access.canWrite && !keyspace.family && html`<${PurgeButton} keyspace=${keyspace.name} ...${{ prefix, onChanged }} />`}
             ${access.canWrite && html`<a class="button" href=${hrefOf("keys", keyspace.name, "", "new")}>New key</a>`}
         </div>
         <${UnsavedKeys} keyspace=${keyspace} openName=${name} />
         ${keyspace.paused && html`<p>Writes stay tentative until an administrator runs <code>brusio keyspaces resume ${keyspace.name}</code>.</p>`}
         <div class="columns even">
-            <${Tree} key=${JSON.stringify([keyspace.name, hasFolders, prefix, pattern, type])} ...${{ range, selected, revision, onSelect }} />
+            <${Tree} key=${JSON.stringify([keyspace.name, hasFolders, prefix, pattern, type])} ...${{ range, selected, revision, onSelect }} hasEditor=${name !== undefined} />
             ${selected !== undefined && html`<${Editor} key=${`${keyspace.name} ${name}`} keyspace=${keyspace} name=${name} onChanged=${onChanged} />`}
             ${isNew && html`<${NewKey} key=${keyspace.name} keyspace=${keyspace} onChanged=${onChanged} />`}
         </div>

@@ -1,6 +1,6 @@
 // Lists the contents of a folder. A folder is a key prefix that ends with ":" or "/". All names are binary strings.
 import { getJson } from "../base/api.js";
-import { fromBinary, fromText, percentEncode, shortName, toBinary } from "./bytes.js";
+import { binaryField, fromBinary, percentEncode, shortName } from "./bytes.js";
 import { searchPage } from "./search.js";
 
 /**
@@ -70,12 +70,6 @@ async function fetchPage(range, { isSorted, delimiter, start, cursor }, wanted, 
 }
 
 /**
- * @param {string} [text]
- * @param {string} [base64]
- */
-const nameOf = (text, base64) => (base64 === undefined ? toBinary(fromText(text ?? "")) : atob(base64));
-
-/**
  * The node groups keys by one delimiter, but folders have two. If a page ends inside a folder that the node has not
  * grouped, the next request starts after that folder and uses its delimiter. No folder is therefore read key by key.
  * @param {Range} range
@@ -110,8 +104,8 @@ async function extend(range, contents, { needed, wanted }, signal) {
     for (let requests = 0; next && entries.size < (requests < REQUESTS_PER_PAGE ? wanted : needed); requests++) {
         const page = await fetchPage(range, next, wanted - entries.size, signal);
         const found = [
-            ...page.keys.map((listed) => ({ name: nameOf(listed.key, listed.key_base64), listed })),
-            ...(page.prefixes ?? []).map((each) => ({ name: nameOf(each.prefix, each.prefix_base64) })),
+            ...page.keys.map((listed) => ({ name: binaryField(listed, "key"), listed })),
+            ...(page.prefixes ?? []).map((each) => ({ name: binaryField(each, "prefix") })),
         ].sort(byName);
         for (const item of found) {
             const folder = folderOf(range, item.name);

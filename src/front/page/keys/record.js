@@ -1,12 +1,11 @@
 // Reads and writes one key. Besides the value, a read returns the ETag, the expiry time and any conflicting versions,
 // which the editor needs in order to save without losing data.
 import { getJson, request } from "../base/api.js";
-import { fromBase64, fromText } from "./bytes.js";
+import { fromBase64, fromText, percentDecode, toBinary } from "./bytes.js";
+import { call } from "./redis.js";
 
 // Larger values are offered as a download instead of being shown in the editor.
 const EDITABLE_BYTES_MAX = 1 << 20;
-// The status of a plain read of a collection.
-const WRONG_TYPE = 409;
 // A node limits the size of a request line.
 const ENCODED_KEY_LENGTH_MAX = 24 << 10;
 export const OUTCOME_POLL_MS = 2000;
@@ -75,7 +74,7 @@ async function readStrong(path) {
 }
 
 /**
- * Returns only the size and the ETag if the value is too large for the editor.
+ * Returns only the size, the ETag and the expiry time if the value is too large for the editor.
  * @param {Keyspace} keyspace
  * @param {string} key
  * @returns {Promise<KeyRecord>}
@@ -85,7 +84,8 @@ export async function read(keyspace, key) {
     // A response to HEAD has no error message, so a request that fails is repeated with GET.
     const head = await request("HEAD", path).catch(() => request("GET", path));
     const size = Number(head.headers.get("Content-Length"));
-    if (size > EDITABLE_BYTES_MAX) return { bytes: null, size, etag: head.headers.get("ETag") };
+    if (size > EDITABLE_BYTES_MAX)
+        return { bytes: null, size, etag: head.headers.get("ETag"), expires: head.headers.get("Brusio-Expires") };
     return keyspace.mode === "optimistic" ? readOptimistic(path) : readStrong(path);
 }
 
@@ -96,12 +96,11 @@ export async function read(keyspace, key) {
  * @returns {Promise<{record?: KeyRecord, summary?: CollectionSummary}>}
  */
 export async function readAnyType(keyspace, key) {
-    try {
-        return { record: await read(keyspace, key) };
-    } catch (error) {
-        if (error.status !== WRONG_TYPE) throw error;
-        return { summary: await readSummary(keyspace, key) };
-    }
+    // The type comes first, because a plain read of a collection would count as an error in the node's metrics.
+    const hasTypes = keyspace.mode === "strong";
+    const type = hasTypes ? await call(keyspace.name, ["TYPE", toBinary(percentDecode(key))]) : "string";
+    if (type === "string" || type === "none") return { record: await read(keyspace, key) };
+    return { summary: await readSummary(keyspace, key) };
 }
 
 /**

@@ -20,6 +20,19 @@ export function readable(binary, lengthMax = TEXT_LENGTH_MAX) {
 /** @param {string} text */
 export const binaryOf = (text) => toBinary(fromText(text));
 
+/**
+ * Groups the elements of a reply that alternates between names and values.
+ * @template T
+ * @param {T[]} cells
+ */
+export const pairsOf = (cells) => Array.from({ length: cells.length / 2 }, (_, at) => cells.slice(2 * at, 2 * at + 2));
+
+/**
+ * Returns a SCAN pattern that matches exactly this text.
+ * @param {string} text
+ */
+export const literalGlob = (text) => text.replace(/[*?[\\]/g, "\\$&");
+
 /** @param {string} input complete replies in RESP2 */
 function parse(input) {
     let at = 0;
@@ -48,16 +61,17 @@ function parse(input) {
  * Returns one reply for each command. An error reply is an Error.
  * @param {string} keyspace
  * @param {RedisCommand[]} commands
- * @param {AbortSignal} [signal]
+ * @param {{signal?: AbortSignal, isRecorded?: boolean}} [options] only recorded commands appear in the slow log and in
+ *     the statistics
  */
-export async function pipeline(keyspace, commands, signal) {
+export async function pipeline(keyspace, commands, { signal, isRecorded = false } = {}) {
     if (commands.length === 0) return [];
     const lines = commands.flatMap((words) => [
         `*${words.length}`,
         ...words.map(String).flatMap((word) => [`$${word.length}`, word]),
     ]);
     const options = { body: fromBinary(`${lines.join("\r\n")}\r\n`), signal, timeoutMs: TIMEOUT_MS };
-    const response = await request("POST", `/v1/call/${encodeURIComponent(keyspace)}`, options);
+    const response = await request("POST", `/v1/call/${encodeURIComponent(keyspace)}?record=${isRecorded}`, options);
     return parse(toBinary(new Uint8Array(await response.arrayBuffer())));
 }
 

@@ -82,9 +82,9 @@ function targetOf(key, rows, at) {
 
 /**
  * Names are binary strings. The tree reloads whenever `revision` changes.
- * @param {{range: Range, selected?: string, revision: number, onSelect: (name: string) => void}} props
+ * @param {{range: Range, selected?: string, hasEditor: boolean, revision: number, onSelect: (name: string) => void}} props
  */
-export function Tree({ range, selected, revision, onSelect }) {
+export function Tree({ range, selected, hasEditor, revision, onSelect }) {
     const { rows, load, toggle, reveal } = useFolders(range);
     const tree = useRef(/** @type {HTMLElement | null} */ (null));
     // If the active row disappears, the row that takes its place becomes active.
@@ -111,7 +111,7 @@ export function Tree({ range, selected, revision, onSelect }) {
         if (selected !== undefined) {
             reveal(selected);
             setActive({ id: `key ${selected}`, index: at });
-        } else if (active.id) {
+        } else if (active.id && !hasEditor) {
             // The editor has closed, and on a narrow screen it has moved the page away from the key.
             scrollTo(at);
             tree.current?.focus({ preventScroll: true });
