@@ -44,8 +44,10 @@ async function visitEveryTab(page, root, paths) {
     await page.goto(`${root}#/keys/default/greeting`);
     assert.equal(await page.locator("a[download]").getAttribute("href"), `${root}v1/kv/default/greeting`);
 
-    await page.goto(`${root}#/cluster`);
-    await page.getByRole("heading", { name: "Node 1" }).waitFor();
+    for (const [section, heading] of Object.entries({ overview: "History", nodes: "Node 1", disk: "Largest keys" })) {
+        await page.goto(`${root}#/cluster/${section}`);
+        await page.getByRole("heading", { name: heading }).waitFor();
+    }
 }
 
 test("the page stays within its sub-path", async () => {
