@@ -32,6 +32,11 @@ struct cluster_observer {
     void *context;
 };
 
+struct keyspace_ids {
+    uint32_t keyspaces[KEYSPACES_MAX];
+    unsigned count;
+};
+
 struct cluster_sim {
     struct timeline *timeline;
     struct net_sim *net;
@@ -65,7 +70,7 @@ struct cluster_sim {
     uint64_t round_trip_us;  // besides the delays of the network's faults
     unsigned keyspace_count; // strong ones; 0: only `default`
     unsigned creations_waiting;
-    bool needs_two_copies;     // see commit_check.h
+    struct keyspace_ids two_copies; // those that need them; see commit_check.h
     unsigned miss_one_in;      // so often a read of a data store misses the page cache; 0: never
     struct delay fetch;        // how long a miss takes
     int32_t rate_ppm_max;      // how far new clocks run fast or slow

@@ -12,15 +12,39 @@ static bool has_three_members(const struct cluster_map *map)
     return count >= 3;
 }
 
+static bool needs_two_copies(const struct cluster_sim *cluster, uint32_t keyspace)
+{
+    for (unsigned i = 0; i < cluster->two_copies.count; i++)
+        if (cluster->two_copies.keyspaces[i] == keyspace)
+            return true;
+    return false;
+}
+
+static bool has_two_live_copies(const struct cluster_map *map, const struct map_keyspace *keyspace)
+{
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        if (node_set_count(keyspace->sets[i].in_sync & cluster_map_live(map)) < 2)
+            return false;
+    return true;
+}
+
 void commit_check_map(struct cluster_sim *cluster, const struct cluster_map *next)
 {
-    const struct map_keyspace *keyspace = &next->keyspaces[0];
-    bool has_two_copies = true;
-    for (unsigned i = 0; i < keyspace->set_count; i++)
-        has_two_copies &= node_set_count(keyspace->sets[i].in_sync & cluster_map_live(next)) >= 2;
-    cluster->needs_two_copies =
-        (cluster->needs_two_copies || has_two_copies) && keyspace->keyspace.has_auto_minimum &&
-        keyspace->keyspace.strategy == STRATEGY_FULL && has_three_members(next);
+    struct keyspace_ids bound = {0};
+    for (unsigned i = 0; i < next->keyspace_count && has_three_members(next); i++) {
+        const struct keyspace *keyspace = &next->keyspaces[i].keyspace;
+        if (!keyspace->has_auto_minimum || keyspace->strategy != STRATEGY_FULL)
+            continue;
+        if (!needs_two_copies(cluster, keyspace->id) &&
+            !has_two_live_copies(next, &next->keyspaces[i]))
+            continue;
+        bound.keyspaces[bound.count++] = keyspace->id;
+        // The map itself is checked too, because most keyspaces get few writes or none.
+        if (keyspace->min_in_sync < 2)
+            cluster_sim_violation(cluster, "the keyspace %s accepts writes on one copy",
+                                  keyspace->name);
+    }
+    cluster->two_copies = bound;
 }
 
 static bool has_synced_commits(const struct sim_node *primary, const struct shard *shard)
@@ -57,7 +81,7 @@ static void check_shard(const struct sim_node *primary, const struct shard *shar
         cluster_sim_violation(cluster,
                               "node %u commits batch %" PRIu64 ", which %u of %u disks have synced",
                               primary->index + 1, shard->committed, synced, copies);
-    if (copies == 1 && shard->keyspace == 0 && cluster->needs_two_copies &&
+    if (copies == 1 && needs_two_copies(cluster, shard->keyspace) &&
         primary->epoch_seen == cluster->newest.epoch && has_committed_request(shard))
         cluster_sim_violation(cluster, "node %u commits a write on one copy", primary->index + 1);
 }

@@ -44,7 +44,7 @@ static void request_missing(struct cluster_sim *cluster)
         struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
                                 .strategy = STRATEGY_FULL,
                                 .replication_factor = REPLICATION_FACTOR_DEFAULT,
-                                .min_in_sync = 1};
+                                .min_in_sync = i % 2 == 0 ? 1 : MIN_IN_SYNC_AUTO};
         snprintf(change.name, sizeof change.name, "idle-%u", i);
         if (cluster->creations_waiting == CREATIONS_AT_ONCE ||
             cluster_map_keyspace_named(&cluster->newest, slice_of_text(change.name)) != NULL)

@@ -35,7 +35,7 @@ static struct change draw_creation(struct keyspace_churn *load)
     struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
                             .strategy = (enum strategy)rng_below(&load->rng, STRATEGY_COUNT),
                             .replication_factor = 2,
-                            .min_in_sync = 1};
+                            .min_in_sync = MIN_IN_SYNC_AUTO};
     memcpy(change.name, keyspace_name, sizeof keyspace_name);
     return change;
 }
