@@ -251,15 +251,15 @@ soak: ## run the simulator on random seeds for SOAK_SECONDS; a failure prints th
 	@$(PYTHON) tools/soak --simulator build/mutants/brusio-sim --seconds $(SOAK_SECONDS) --jobs $(JOBS)
 
 .PHONY: coverage
-coverage: ## list the lines of src/core and src/host that 200 seeds of `run` and 20 of each other simulator never reach
+coverage: ## list the functions and branches that 300 seeds of `run` and 20 of each other simulator never reach
 	@tools/install-deps coverage
 	$(call configure,coverage)
 	$(call compile,build/coverage,brusio-sim)
 	@find build/coverage -name '*.gcda' -delete
-	@for seeds in "run --seeds 1..200" {"epidemic run"{," --transactions"},guests{," --devices"}}" --seeds 1..20"; do \
+	@for seeds in "run --seeds 1..300" {"epidemic run"{," --transactions"},guests{," --devices"}}" --seeds 1..20"; do \
 		build/coverage/brusio-sim $$seeds --jobs $(JOBS); \
 	done
-	@gcovr -j $(JOBS) --filter 'src/(core|host)/' build/coverage/CMakeFiles/{core_*,host}.dir
+	@tools/untaken-branches build/coverage src/core src/host src/front/resp
 
 .PHONY: fuzz
 fuzz: ## run each fuzz target for FUZZ_SECONDS; the corpus and any failing inputs are saved in build/fuzz
