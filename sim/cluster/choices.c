@@ -14,8 +14,8 @@ __extension__ typedef unsigned __int128 choice_set;
 #define HARDWARE (BIT(FSYNC_US) | BIT(ROUND_TRIP_US) | BIT(LINK_MBIT))
 #define ENVIRONMENT (HARDWARE | BIT(KEYSPACE_COUNT))
 #define STORAGE                                                                                    \
-    (BIT(INTERVAL) | BIT(QUORUM) | BIT(MIXED_DURABILITY) | BIT(MISS_ONE_IN) | BIT(RANGE_ITEMS) |   \
-     BIT(REAL_ENGINE))
+    (BIT(INTERVAL) | BIT(QUORUM) | BIT(MIXED_DURABILITY) | BIT(MISS_ONE_IN) | BIT(HARSH_CACHE) |   \
+     BIT(RANGE_ITEMS) | BIT(REAL_ENGINE))
 #define CHECKED_KEYS                                                                               \
     (BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(JOBS) | BIT(PIPELINES) | BIT(WORKERS) |              \
      BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(RESTORES) | BIT(PUBSUB) | BIT(RETRIES))

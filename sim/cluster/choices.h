@@ -25,6 +25,7 @@
     X(REDIS_PORT, "redis-port", 75, 1, 1)                                                          \
     X(CLUSTER_PORT, "cluster-port", 4, 1, 1)                                                       \
     X(MISS_ONE_IN, "miss-one-in", 40, 2, 8)                                                        \
+    X(HARSH_CACHE, "harsh-cache", 25, 1, 1)                                                        \
     X(SLOW_FETCHES, "slow-fetches", 33, 1, 1)                                                      \
     X(RANGE_ITEMS, "range-items", 75, 1, 3)                                                        \
     X(IDLE_HOURS, "idle-hours", 1, 1, 1)                                                           \

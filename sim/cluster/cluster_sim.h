@@ -72,6 +72,7 @@ struct cluster_sim {
     unsigned creations_waiting;
     struct keyspace_ids two_copies; // those that need them; see commit_check.h
     unsigned miss_one_in;      // so often a read of a data store misses the page cache; 0: never
+    bool has_harsh_cache;      // see store_sim.h
     struct delay fetch;        // how long a miss takes
     int32_t rate_ppm_max;      // how far new clocks run fast or slow
     bool steady;               // data stores are of durability `interval`

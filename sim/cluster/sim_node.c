@@ -490,7 +490,8 @@ static enum err open_host(struct sim_node *node)
         cluster->uses_quorum && (!cluster->mixes_durability || config.seed % 3 != 0);
     config.script_engine = node->script_engine = script_lua_open();
     if (cluster->miss_one_in != 0)
-        store_sim_simulate_misses(node->data, cluster->miss_one_in, &cluster->fetch, on_fetched);
+        store_sim_simulate_misses(node->data, cluster->miss_one_in, cluster->has_harsh_cache,
+                                  &cluster->fetch, on_fetched);
     struct errmsg detail;
     enum err error = host_new(&config, &ports, &node->host, &detail);
     if (error == ERR_OK)

@@ -83,6 +83,8 @@ struct store_sim {
     uint8_t *lent;          // to the caller of get
     store_fetched *fetched; // NULL unless misses are simulated
     unsigned miss_one_in;
+    bool has_harsh_cache;
+    uint64_t reads;
     uint64_t cached[CACHED_KEYS]; // the hashes of keys that were read or fetched lately
     struct delay fetch_delay;
     struct list fetches;
@@ -398,9 +400,10 @@ static bool add_to_cache(struct store_sim *store, enum store_table table, struct
 static bool refuses_read(struct store_sim *store, enum store_table table, struct slice key)
 {
     enum { CACHED_RARITY = 32 };
-    return store->fetched != NULL && store->miss_one_in != 0 &&
-           rng_one_in(&store->rng,
-                      store->miss_one_in * (add_to_cache(store, table, key) ? CACHED_RARITY : 1));
+    if (store->fetched == NULL || store->miss_one_in == 0)
+        return false;
+    bool is_kept = add_to_cache(store, table, key) && !store->has_harsh_cache;
+    return rng_one_in(&store->rng, store->miss_one_in * (is_kept ? CACHED_RARITY : 1));
 }
 
 static enum err store_get(void *self, enum store_table table, struct slice key, struct slice *out,
@@ -412,9 +415,11 @@ static enum err store_get(void *self, enum store_table table, struct slice key, 
     end_loan(store);
     if (store->read_error != ERR_OK)
         return store->read_error;
+    const struct pair *pair = pairs_find(&store->seen[table], key);
+    if (pair != NULL)
+        store->reads++;
     if (mode->avoids_disk && refuses_read(store, table, key))
         return ERR_BUSY;
-    const struct pair *pair = pairs_find(&store->seen[table], key);
     if (store->engine != NULL)
         engine_sim_check_get(store->engine, table, key, pair);
     if (pair == NULL)
@@ -456,6 +461,7 @@ static enum err store_scan(void *self, enum store_table table, struct slice firs
         if (end.length > 0 && slice_compare(pairs->items[i]->key, end) >= 0)
             break;
         const struct pair *pair = pairs->items[i];
+        store->reads++;
         bool is_corrupt = slice_equal(pair->value, STORE_SIM_CORRUPT_VALUE);
         if (mode->avoids_disk && refuses_read(store, table, pair->key))
             error = ERR_BUSY;
@@ -530,11 +536,12 @@ static void drop_fetches(struct store_sim *store)
     store->fetched = NULL;
 }
 
-void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in,
+void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in, bool is_harsh,
                                const struct delay *delay, store_fetched *fetched)
 {
     CHECK(store->open && miss_one_in > 0);
     store->miss_one_in = miss_one_in;
+    store->has_harsh_cache = is_harsh;
     store->fetch_delay = *delay;
     store->fetched = fetched;
 }
@@ -639,6 +646,11 @@ struct store store_sim_open(struct store_sim *store, store_done *done, void *con
 bool store_sim_is_open(const struct store_sim *store)
 {
     return store->open;
+}
+
+uint64_t store_sim_reads(const struct store_sim *store)
+{
+    return store->reads;
 }
 
 uint64_t store_sim_syncs(const struct store_sim *store)

@@ -54,12 +54,16 @@ struct store store_sim_open(struct store_sim *store, store_done *done, void *con
 bool store_sim_is_open(const struct store_sim *store);
 
 // Until the store is closed, `is_cached` reports a miss with a probability of one in `miss_one_in`,
-// and so does a read that avoids the disk, unless its key was read or fetched lately.
+// and so does a read that avoids the disk, unless its key was read or fetched lately. If the cache
+// `is_harsh`, such a key misses as often as any other, as under severe memory pressure.
 // A fetch takes `delay`, and is reported to `fetched` from the timeline.
-void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in,
+void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in, bool is_harsh,
                                const struct delay *delay, store_fetched *fetched);
 // From now on, every record is cached.
 void store_sim_end_misses(struct store_sim *store);
+
+// Returns how often a lookup or a scan has reached a stored pair, including cache misses.
+uint64_t store_sim_reads(const struct store_sim *store);
 
 // Returns how many syncs the store has begun. One sync can cover several batches.
 uint64_t store_sim_syncs(const struct store_sim *store);

@@ -11,6 +11,10 @@
 
 enum { LOOK_US = 20000, READ_LOOKS = 1000, CLEANING_LOOKS = 2000 };
 
+// The cleanup may last as long as it advances, so its cost is bounded. The harshest cache needs
+// about a fifth of this.
+enum { CLEANING_READS_PER_RECORD_MAX = 100, CLEANING_SPARE_RECORDS = 100 };
+
 bool end_checks_is_whole(const struct cluster_map *map, unsigned nodes)
 {
     if (map == NULL || map->node_count != nodes || node_set_count(cluster_map_live(map)) != nodes)
@@ -289,11 +293,21 @@ static size_t count_records(const struct cluster_sim *cluster)
     return count;
 }
 
+static uint64_t count_reads(const struct cluster_sim *cluster)
+{
+    uint64_t count = 0;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        count += store_sim_reads(cluster->nodes[i].data);
+    return count;
+}
+
 // Returns what first_unclean still finds after the stores have not shrunk for a long time.
 static const struct sim_node *await_cleanup(struct workload_sim *workload)
 {
     uint64_t looks_max = CLEANING_LOOKS + walls_apart_us(workload->cluster) / LOOK_US;
     size_t fewest = SIZE_MAX;
+    size_t records = count_records(workload->cluster);
+    uint64_t earlier_reads = count_reads(workload->cluster);
     for (uint64_t looks = 0; looks < looks_max && first_unclean(workload) != NULL; looks++) {
         run_for(workload, LOOK_US);
         if (count_records(workload->cluster) < fewest) {
@@ -301,6 +315,10 @@ static const struct sim_node *await_cleanup(struct workload_sim *workload)
             looks = 0;
         }
     }
+    uint64_t reads = count_reads(workload->cluster) - earlier_reads;
+    if (reads > CLEANING_READS_PER_RECORD_MAX * (records + CLEANING_SPARE_RECORDS))
+        cluster_sim_violation(workload->cluster, "the cleanup needs too many reads for %zu records",
+                              records);
     return first_unclean(workload);
 }
 

@@ -2,6 +2,9 @@
 
 #include "base/check.h"
 
+// A backup has no time limit, so its cost is bounded. The harshest cache needs about half of this.
+enum { READS_PER_RECORD_MAX = 16, SPARE_RECORDS = 32 };
+
 bool snapshot_client_begin(struct snapshot_client *client, struct sim_node *node)
 {
     const uint32_t keyspace = 0;
@@ -10,7 +13,10 @@ bool snapshot_client_begin(struct snapshot_client *client, struct sim_node *node
         return false;
     if (host_snapshot_begin(node->host, &keyspace, 1, 0, &id) == ERR_OK) {
         cluster_sim_trace(node->cluster, "a backup begins at node %u", node->index + 1);
-        *client = (struct snapshot_client){.node = node, .starts = node->starts, .id = id};
+        *client = (struct snapshot_client){.node = node,
+                                           .starts = node->starts,
+                                           .id = id,
+                                           .records = store_sim_pairs(node->data, STORE_RECORDS)};
         snapshot_model_init(&client->model, host_snapshot(node->host, id),
                             store_sim_visible(node->data, STORE_RECORDS),
                             node->cluster->page_entries_max);
@@ -40,7 +46,13 @@ static enum err read_snapshot_page(struct snapshot_client *client, snapshot_visi
     struct buf page;
     bool is_last = false;
     buf_init(&page, SNAPSHOT_ANSWER_BYTES_MAX);
+    uint64_t earlier_reads = store_sim_reads(client->node->data);
     enum err error = host_snapshot_read(host, client->id, client->pages + 1, true, &page, &is_last);
+    client->reads += store_sim_reads(client->node->data) - earlier_reads;
+    if (client->reads > READS_PER_RECORD_MAX * (client->records + SPARE_RECORDS))
+        cluster_sim_violation(client->node->cluster,
+                              "a backup of node %u needs too many reads for %zu records",
+                              client->node->index + 1, client->records);
     if (error == ERR_OK) {
         struct cursor in = cursor_of(buf_slice(&page));
         for (struct snapshot_entry entry; snapshot_entry_next(&in, &entry);) {

@@ -11,6 +11,8 @@ struct snapshot_client {
     struct sim_node *node; // borrowed; NULL while the client is idle
     uint64_t starts;       // of the node
     uint64_t id;
+    size_t records; // in the store when the snapshot began
+    uint64_t reads; // of the store, for this snapshot
     uint64_t pages;
     struct snapshot_model model;
 };

@@ -32,10 +32,12 @@ void snapshot_fetch_end_attempt(struct snapshot_fetch *fetch, enum err error)
 {
     // A small tree is fetched from its first page on, and the store fetches a long range only in
     // part. Its attempts can therefore stop at the same page although the cache has lost nothing.
+    // An attempt that stops at an earlier page always proves a loss.
     bool is_small_tree = fetch->is_tree && !is_large_tree(fetch);
     bool has_read_more = fetch->page_reads > fetch->most_page_reads;
+    bool has_lost_pages = fetch->page_reads < fetch->most_page_reads;
     if (error == ERR_BUSY) {
-        fetch_retry_add_miss(&fetch->retry, has_read_more || is_small_tree);
+        fetch_retry_add_miss(&fetch->retry, is_small_tree ? !has_lost_pages : has_read_more);
         fetch->most_page_reads = has_read_more ? fetch->page_reads : fetch->most_page_reads;
     } else {
         fetch->retry = (struct fetch_retry){0};

@@ -20,6 +20,9 @@ class Seeds(Mixed):
         met, legal = map(int, re.findall(r"pairs: (\d+) of (\d+) legal", printed)[0])
         self.assertGreater(met, legal // 2)
 
+    def test_backups_and_cleanup_finish_although_the_page_cache_keeps_nothing(self) -> None:
+        self.run_all(seeds.FAST, 1, 10, "--with", "harsh-cache,miss-one-in=2,backups", "--without", "idle-hours")
+
     def test_pairs_that_have_not_met_are_named(self) -> None:
         run = self.simulate(seeds.FAST, "--seeds", "1", "--with", "jobs,renames", "--without", "others", "--coverage")
         self.assertEqual(run.returncode, 1)
