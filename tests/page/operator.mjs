@@ -107,7 +107,7 @@ test("the disk report can be stopped as a sample, and ends with the numbers of `
 
         const { total } = JSON.parse(await brusio("usage", "--json"));
         const [keys, lasting] = [total.keys, total.keys_without_ttl].map((number) => number.toLocaleString("en"));
-        await page.getByText(new RegExp(`^${keys} keys .*of which ${lasting} `)).waitFor();
+        await page.getByText(new RegExp(`^${keys} keys .*including ${lasting} `)).waitFor();
         const sessions = (await rowsOf(page, "By prefix")).find(([prefix]) => prefix === "session:");
         assert.deepEqual(sessions.slice(3), ["3,000", "0", "String"]);
         assert.deepEqual((await rowsOf(page, "Largest keys"))[0], ["shop:orders:open", "900.0 KB", "List", "no"]);
@@ -129,6 +129,7 @@ test("a scoped token sees only its own keys and clients, and no slow log", async
         await openSection(page, "Clients");
         await cell(page, "own").waitFor();
         assert.deepEqual(await column(page, "Redis clients", 1), ["own"]);
+        await page.getByText("A token with a scope sees only its own connections.").waitFor();
         const sections = await page.getByRole("navigation", { name: "Sections" }).getByRole("link").allInnerTexts();
         assert.deepEqual(sections, ["Overview", "Nodes", "Clients", "Disk"]);
         await openSection(page, "Disk");

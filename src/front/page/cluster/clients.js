@@ -1,6 +1,7 @@
 // The Redis clients of all nodes. A scoped token sees only its own.
 /** @import {Resource} from "../base/api.js" */
 /** @import {Column} from "./table.js" */
+import { useAccess } from "../base/access.js";
 import { usePolledResource } from "../base/api.js";
 import { ErrorMessage, Pending } from "../base/components.js";
 import { count, exact, shortDuration, size } from "../base/format.js";
@@ -60,6 +61,7 @@ function clientsOf(report) {
 export function Clients({ cluster }) {
     /** @type {Resource<NodeReports<BytesField<"client_list">>>} */
     const { value, error, reload } = usePolledResource("/v1/cluster/clients");
+    const { keyspaces, prefix } = useAccess();
     const [filter, setFilter] = useState("");
     const clients = useMemo(() => value?.nodes.flatMap(clientsOf) ?? [], [value]);
     if (!value) return html`<${Pending} error=${error} retry=${reload} />`;
@@ -73,6 +75,7 @@ export function Clients({ cluster }) {
         <${MissingNodes} missing=${value.missing} nodes=${cluster.nodes} />
         <label class="short">Filter <input type="search" placeholder="Address, name, command or state" autocapitalize="off"
             spellcheck=${false} onInput=${(event) => setFilter(event.currentTarget.value)} /></label>
-        <p class="quiet">${text && `${exact(rows.length)} of `}${count(clients.length, "Redis client")}, ${exact(blocked)} blocked</p>
+        <p class="quiet">${text && `${exact(rows.length)} of `}${count(clients.length, "Redis client")}, ${exact(blocked)} blocked.
+            ${(keyspaces || prefix) && " A token with a scope sees only its own connections."}</p>
         ${rows.length > 0 && html`<${SortableTable} label="Redis clients" columns=${COLUMNS} rows=${rows} sortBy="Age" />`}`;
 }

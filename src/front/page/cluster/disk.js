@@ -105,7 +105,7 @@ function Summary({ report: { total, progress, cursor } }) {
         progress > 0 &&
         ` If the other slots are similar, the total is about ${rounded(total.keys / progress)} keys (${size(total.bytes / progress)}).`;
     return html`
-        <p><strong>${count(total.keys, "key")} (${size(total.bytes)})</strong>, of which ${exact(total.keys_without_ttl)} (${size(total.bytes_without_ttl)}) have no TTL.</p>
+        <p><strong>${count(total.keys, "key")} (${size(total.bytes)})</strong>, including ${exact(total.keys_without_ttl)} (${size(total.bytes_without_ttl)}) without a TTL.</p>
         ${cursor !== null && html`<p class="caution">This is a sample of ${percent(progress)} of the hash slots.${estimate}</p>`}`;
 }
 
