@@ -94,6 +94,10 @@ class Usage(test_redis.RedisTest):
             self.assertCountEqual(groups, ["shop:orders/", "shop:[a]:", "shop:a:"])
         self.expect_error(reader.ask("GET", "/v1/usage/default?prefix=session:"), 403)
 
+    def test_a_page_asks_for_a_pause(self) -> None:
+        page = self.expect(self.cluster.client(1).ask("GET", "/v1/usage/default"), 200).json()
+        self.assertIn(page["pause_ms"], range(1, 1001))
+
     def test_bad_requests(self) -> None:
         for path, status in (("absent", 404), ("default?cursor=-1", 400), ("default?cursor=x", 400),
                              ("default?limit=0", 400)):

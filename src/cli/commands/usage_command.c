@@ -51,17 +51,17 @@ static enum err measure_usage(struct session *session, struct usage_report *repo
     while (error == ERR_OK && has_more && !has_sample(&session->options, report) &&
            !interrupt_seen()) {
         json_t *page = NULL;
-        uint64_t start_ms = interrupt_now_ms();
         error = fetch_usage_page(session, cursor, &page, detail);
         if (error != ERR_OK)
             break;
         usage_report_add(report, page);
         error = cursor_move(cursor, page, &has_more, detail);
+        uint64_t pause_ms = usage_number(page, "pause_ms");
         json_decref(page);
         progress.most = report->slots;
         progress_step(&progress, report->slots - report->slots_done);
-        // The pause leaves at least half of the node's time to other clients.
-        interrupt_sleep(interrupt_now_ms() - start_ms);
+        if (has_more)
+            interrupt_sleep(pause_ms);
     }
     if (progress.drawn)
         progress_show(&progress, report->slots - report->slots_done);

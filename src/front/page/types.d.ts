@@ -158,6 +158,7 @@ type LargeKey = BytesField<"key"> & { type: string; bytes: number; has_ttl: bool
 interface UsagePage {
     groups: (UsageSum & BytesField<"prefix"> & { type: string })[];
     largest: LargeKey[];
+    pause_ms: number;
     slots: number;
     slots_done: number;
     cursor: string | null;

@@ -2,7 +2,7 @@
 //
 // A request runs one SCAN, and then asks for each key's type, size and TTL. These are ordinary
 // commands of a Redis client, so they respect the token's scope and take turns with other clients.
-// The node keeps nothing between requests: the caller adds up the pages, and sets the pace.
+// The node keeps nothing between requests: the caller adds up the pages, and pauses after each.
 #include "base/check.h"
 #include "base/integer.h"
 #include "front/http/server/handlers.h"
@@ -18,6 +18,10 @@
 
 enum { USAGE_LARGEST_MAX = 20, USAGE_NUMBER_BYTES = 24, PTTL_WITHOUT_EXPIRY = -1 };
 
+// The pause leaves three quarters of the node's time to other clients. The limit is for a request
+// that has waited for a failover.
+enum { USAGE_PAUSE_FACTOR = 3, USAGE_PAUSE_MS_MAX = 1000 };
+
 struct measured_key {
     struct slice key;    // in usage_work.scan_reply
     struct slice prefix; // of the key's group
@@ -28,6 +32,7 @@ struct measured_key {
 
 struct usage_work {
     struct redis_call call;
+    uint64_t start_us;
     struct buf scan_reply;
     int64_t cursor;            // that SCAN has returned
     struct measured_key *keys; // owned
@@ -82,6 +87,12 @@ static void append_largest(struct buf *out, const struct measured_key *key)
                       value_type_name(key->type), key->bytes, key->has_ttl ? "true" : "false");
 }
 
+static uint64_t usage_pause_ms(uint64_t elapsed_us)
+{
+    uint64_t pause_ms = (USAGE_PAUSE_FACTOR * elapsed_us + 999) / 1000;
+    return pause_ms < USAGE_PAUSE_MS_MAX ? pause_ms : USAGE_PAUSE_MS_MAX;
+}
+
 static void send_usage(struct exchange *exchange, struct usage_work *work)
 {
     const struct measured_key *end = work->keys + work->key_count;
@@ -100,8 +111,10 @@ static void send_usage(struct exchange *exchange, struct usage_work *work)
             json_append_raw(out, ",");
         append_largest(out, &work->keys[i]);
     }
+    buf_append_format(out, "],\"pause_ms\":%" PRIu64,
+                      usage_pause_ms(front_now_us(exchange->front) - work->start_us));
     // The low bits of a SCAN cursor are the next slot.
-    buf_append_format(out, "],\"slots\":%d,\"slots_done\":%" PRId64 ",\"cursor\":", SLOTS,
+    buf_append_format(out, ",\"slots\":%d,\"slots_done\":%" PRId64 ",\"cursor\":", SLOTS,
                       work->cursor == 0 ? SLOTS : work->cursor % SLOTS);
     if (work->cursor == 0)
         json_append_raw(out, "null}");
@@ -277,6 +290,7 @@ void handle_usage(struct exchange *exchange)
         return;
     struct usage_work *work = memory_zeroed(1, sizeof *work);
     redis_exchange_init(&work->call, exchange, finish_scan);
+    work->start_us = front_now_us(exchange->front);
     work->call.database = database;
     work->call.is_unrecorded = true;
     buf_init(&work->scan_reply, work->call.replies.max);

@@ -27,6 +27,7 @@ function deleteKeys(keyspace, purge, signal, onProgress) {
     let cursor = "0";
     purge.deleted = 0;
     const step = async () => {
+        const started = performance.now();
         /** @type {[string, string[]]} */
         const [next, keys] = await call(keyspace, ["SCAN", cursor, "MATCH", pattern, "COUNT", BATCH_KEYS]);
         signal.throwIfAborted();
@@ -37,7 +38,7 @@ function deleteKeys(keyspace, purge, signal, onProgress) {
         const error = replies.find((reply) => reply instanceof Error);
         if (error) throw error;
         cursor = next;
-        return cursor !== "0";
+        return cursor === "0" ? null : performance.now() - started;
     };
     return repeatWithPauses(step, signal, onProgress);
 }

@@ -54,20 +54,19 @@ function addPage(report, page) {
 }
 
 /**
- * Calls `step` until it resolves to false, and `onProgress` a few times per second. Each step is followed by a pause of
- * the same length, which leaves at least half of the node's time to other clients. Throws if `signal` aborts.
- * @param {() => Promise<boolean>} step
+ * Calls `step` until it resolves to null, and `onProgress` a few times per second. Throws if `signal` aborts.
+ * @param {() => Promise<number | null>} step resolves to the milliseconds to pause, which other clients can use
  * @param {AbortSignal} signal
  * @param {() => void} onProgress
  */
 export async function repeatWithPauses(step, signal, onProgress) {
     let updated = 0;
-    for (let started = performance.now(); await step(); started = performance.now()) {
-        if (started - updated > UPDATE_MS) {
-            updated = started;
+    for (let pauseMs = await step(); pauseMs !== null; pauseMs = await step()) {
+        if (performance.now() - updated > UPDATE_MS) {
+            updated = performance.now();
             onProgress();
         }
-        await sleep(performance.now() - started);
+        await sleep(pauseMs);
         signal.throwIfAborted();
     }
 }
@@ -86,7 +85,7 @@ export function measure(report, { keyspace, prefix }, signal, onProgress) {
         const page = await getJson(`${path}&cursor=${report.cursor}`, signal);
         signal.throwIfAborted();
         addPage(report, page);
-        return report.cursor !== null;
+        return report.cursor === null ? null : page.pause_ms;
     };
     return repeatWithPauses(step, signal, onProgress);
 }
