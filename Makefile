@@ -62,7 +62,7 @@ build: programs ## build the optimized programs build/brusiod, build/brusio and 
 	$(call compile,build,brusio-sim)
 
 .PHONY: programs
-programs:
+programs: ## build only build/brusiod and build/brusio
 	@tools/install-deps run
 	$(call configure,release)
 	$(call compile,build,$(PROGRAMS))
@@ -82,7 +82,14 @@ build/release/training.log: tools/train $(shell find src -name '*.[ch]')
 	@mv $@.new $@
 
 PREFIX ?= /usr/local
-SYSCONFDIR ?= /etc
+# Not every shell expands the tilde in PREFIX=~/.local.
+prefix = $(PREFIX:~/%=$(HOME)/%)
+
+# SERVICE=yes installs systemd units, with the settings in /etc and the data in /var. SERVICE=no writes only to PREFIX.
+install: SERVICE ?= $(if $(filter / // /usr/% /opt/%,$(prefix)/),yes,no)
+deb: SERVICE = yes
+has_service = $(filter yes,$(SERVICE))
+SYSCONFDIR ?= $(if $(has_service),,$(prefix))/etc
 
 # PROFILED=yes installs or packages the programs of `make release`, and PROFILED=no those of `make run`.
 install: PROFILED ?= no
@@ -100,7 +107,7 @@ endef
 
 .PHONY: install
 install: ## install the programs, man pages, completions and systemd unit in DESTDIR and PREFIX (/usr/local)
-	$(call build_installation,$(PREFIX),$(PREFIX)/lib/systemd/system)
+	$(call build_installation,$(prefix),$(if $(has_service),$(prefix)/lib/systemd/system))
 	@cmake --install $(installed)
 
 .PHONY: deb
