@@ -3,11 +3,12 @@
 
 usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growth zones pauses]
                        [--rounds 5] [--seconds 3] [--cases WORD ...]
-                       [--records 1000 10000 ...] [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE]
+                       [--records 1000 10000 ...] [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE ...]
                        [--bench build/release]
 
 --out (default build/report) receives tables.md, results.jsonl and the comparison chart ratios.svg. --into replaces
-the marked tables in that page, and the chart next to it. If a part fails, the parts before it are still written.
+the marked tables in those pages, and the chart next to the comparison. If a part fails, the parts before it are
+still written.
 --growth keeps the filled stores for later runs. --cases limits the comparison to the workloads whose names contain
 one of the words.
 
@@ -128,7 +129,7 @@ class Report:
                 text = before + mark + "\n".join(lines) + "\n" + rest[rest.index("<!-- end -->"):]
         with open(page, "w", encoding="utf-8") as stream:
             stream.write(text)
-        if self.image:
+        if self.image and "<!-- compare -->" in text:
             shutil.copy(os.path.join(self.arguments.out, "ratios.svg"), os.path.splitext(page)[0] + ".svg")
 
 
@@ -141,7 +142,7 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--records", type=int, nargs="+", default=list(RECORDS))
     parser.add_argument("--growth")
     parser.add_argument("--out", default="build/report")
-    parser.add_argument("--into")
+    parser.add_argument("--into", nargs="+", default=[])
     parser.add_argument("--bench", default="build/release")
     return parser.parse_args()
 
@@ -176,8 +177,8 @@ def main() -> None:
         measure(arguments, report)
     finally:
         report.write()
-        if arguments.into:
-            report.write_into(arguments.into)
+        for page in arguments.into:
+            report.write_into(page)
 
 
 if __name__ == "__main__":
