@@ -72,6 +72,7 @@ class Entrypoint(unittest.TestCase):
     def setUp(self) -> None:
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="brusio-entrypoint-")))
         self.own, self.data, self.volume = (self.root / name for name in ("own", "data", "volume"))
+        self.further_volumes: dict[pathlib.Path, pathlib.Path] = {}
         for directory in self.own, self.volume, self.root / "bin":
             directory.mkdir()
         script = re.sub(r"(?m)^redis=.*", f"redis={self.root}/data:{self.root}/other", SCRIPT.read_text())
@@ -92,6 +93,8 @@ class Entrypoint(unittest.TestCase):
             mounts += f" && cd {self.data}" * (self.data.name == "data")
         elif self.data.exists():
             self.data.rmdir()
+        for point, source in self.further_volumes.items():
+            mounts += f" && mkdir -p {point} && mount --bind {source} {point}"
         environment = {**os.environ, "PATH": f"{self.root}/bin:{cluster.BUILD}:{os.environ['PATH']}",
                        "BRUSIOD_DATA": f"{self.own}/node", "BRUSIOD_HTTP": ":5000", "BRUSIOD_LEASE_MS": "10s",
                        "BRUSIOD_TOKEN_FILE": f"{self.own}/token", "BRUSIOD_KEY_FILE": f"{self.own}/key", **variables}
@@ -337,6 +340,13 @@ class Entrypoint(unittest.TestCase):
         self.save_snapshot(10)
         self.data = self.root / "unknown"
         self.expect_refusal("", f"To import them, pass '--dir {self.data}'", TAG)
+        self.data = self.root / "other"
+        self.assertEqual(self.start("", TAG, db=2).dbsize(), 10)
+
+    def test_an_empty_volume_does_not_hide_the_files_in_that_of_another_image(self) -> None:
+        self.save_snapshot(10)
+        (self.root / "empty").mkdir()
+        self.further_volumes[self.data] = self.root / "empty"
         self.data = self.root / "other"
         self.assertEqual(self.start("", TAG, db=2).dbsize(), 10)
 

@@ -640,14 +640,15 @@ static void combine_directives(struct translation *translation)
                                 (int)disabled->length, (const char *)disabled->bytes));
 }
 
+const struct redis_files redis_default_files = {
+    .snapshot = "dump.rdb", .log = "appendonly.aof", .log_directory = "appendonlydir"};
+
 void redis_service_translate(const struct redis_config *config, const char *directory,
                              struct redis_service *out)
 {
     struct translation translation = {.config = config, .service = out, .port = PORT_DEFAULT};
-    *out = (struct redis_service){.files = {.directory = directory,
-                                            .snapshot = "dump.rdb",
-                                            .log = "appendonly.aof",
-                                            .log_directory = "appendonlydir"}};
+    *out = (struct redis_service){.files = redis_default_files};
+    out->files.directory = directory;
     buf_init(&out->save_points, SIZE_MAX);
     buf_init(&out->ignored, SIZE_MAX);
     buf_init(&out->warnings, SIZE_MAX);

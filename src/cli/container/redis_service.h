@@ -20,6 +20,9 @@ struct redis_files {
     bool needs_whole_log;      // Redis refuses an append-only file that ends inside a command
 };
 
+// The names that Redis uses unless it is configured otherwise. The directory is NULL.
+extern const struct redis_files redis_default_files;
+
 // The pointers are borrowed from the configuration.
 struct redis_service {
     char options[REDIS_OPTIONS_MAX][REDIS_OPTION_BYTES]; // for brusiod, such as "--redis=:6380"

@@ -87,6 +87,24 @@ static bool has_entry(const char *directory, const char *name)
     return file_path(path, NULL, "%s/%s", directory, name) == ERR_OK && access(path, F_OK) == 0;
 }
 
+static bool has_redis_files(const char *directory, const struct redis_files *files)
+{
+    return has_entry(directory, files->snapshot) || has_entry(directory, files->log) ||
+           has_entry(directory, files->log_directory);
+}
+
+// A volume that the user has mounted counts more than a node in an anonymous one. Among several,
+// the contents decide, because the anonymous volumes of some engines cannot be told from others.
+static int rank_candidate(const char *directory)
+{
+    enum { NOT_MOUNTED, MOUNTED, HAS_REDIS_FILES, HAS_NODE };
+    if (mount_of(directory) != MOUNT_CHOSEN)
+        return NOT_MOUNTED;
+    if (has_entry(directory, "brusio"))
+        return HAS_NODE;
+    return has_redis_files(directory, &redis_default_files) ? HAS_REDIS_FILES : MOUNTED;
+}
+
 void volumes_find_redis(const char *candidates, char out[FILE_PATH_BYTES_MAX])
 {
     int best_rank = -1;
@@ -95,19 +113,12 @@ void volumes_find_redis(const char *candidates, char out[FILE_PATH_BYTES_MAX])
         int length = (int)strcspn(at, ":");
         snprintf(directory, sizeof directory, "%.*s", length, at);
         at += length;
-        // A volume that the user has mounted counts more than a node in an anonymous one.
-        int rank = mount_of(directory) != MOUNT_CHOSEN ? 0 : has_entry(directory, "brusio") ? 2 : 1;
+        int rank = rank_candidate(directory);
         if (rank > best_rank) {
             best_rank = rank;
             memcpy(out, directory, sizeof directory);
         }
     }
-}
-
-static bool has_redis_files(const char *directory, const struct redis_files *files)
-{
-    return has_entry(directory, files->snapshot) || has_entry(directory, files->log) ||
-           has_entry(directory, files->log_directory);
 }
 
 bool volumes_find_stray_files(const struct volumes *volumes, char out[FILE_PATH_BYTES_MAX])

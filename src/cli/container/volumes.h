@@ -33,8 +33,9 @@ struct volumes {
 // then becomes the owner of the files, or `user`.
 WARN_UNUSED enum err volumes_prepare(struct volumes *volumes, struct errmsg *detail);
 
-// Chooses the directory of Redis from `candidates`, which ':' separates: one that has a node, else
-// one that the user has mounted, else the first.
+// Chooses the directory of Redis from `candidates`, which ':' separates. Among those that the user
+// has mounted, it prefers one with a node, and then one with files of Redis. The default is the
+// first.
 void volumes_find_redis(const char *candidates, char out[FILE_PATH_BYTES_MAX]);
 
 // If a new node would start empty in an anonymous volume although a mounted directory has files of
