@@ -102,6 +102,11 @@ static void upload(struct guest_probe *probe, uint32_t person, enum forgery forg
     struct guest_message push = {.kind = GUEST_PUSH,
                                  .push = {.space = seats->id, .operations = buf_slice(&bytes)}};
     (void)guest_probe_ask(probe, &push, &reply);
+    const struct guest_message queue = {.kind = GUEST_QUEUE,
+                                        .queue = {seats->id, buf_slice(&bytes)}};
+    // Any other operation is malformed in a backlog, and would end the connection.
+    if (write.role == OPERATION_TENTATIVE)
+        (void)guest_probe_ask(probe, &queue, &reply);
     if (knowledge_has(&seats->known, write.dot))
         guest_world_violation(probe->world, "a machine accepted %s", names[forgery]);
     buf_release(&bytes);

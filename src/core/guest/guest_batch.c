@@ -191,11 +191,14 @@ enum err guest_batch_collect(struct guest_local *local, const struct guest_acces
 
 // --- the queue
 
-static enum err add_queued_write(struct space *space, struct queued_write *write,
+// Returns ERR_FULL if the batch would exceed `bytes_max`.
+static enum err add_queued_write(struct space *space, struct queued_write *write, size_t bytes_max,
                                  struct guest_batch *batch)
 {
     struct queued_operations stored;
     enum err error = write_queue_read(space, write, &stored);
+    if (error == ERR_OK && batch->operations.length + stored.record.length > bytes_max)
+        error = ERR_FULL;
     if (error == ERR_OK) {
         buf_append_slice(&batch->operations, buf_slice(&stored.record));
         batch->id = hash64(slice_of(&write->parts[0].dot, sizeof(struct dot)), batch->id) >> 1 | 1;
@@ -216,11 +219,29 @@ enum err guest_batch_collect_queued(struct space *space, const struct guest_batc
          write != NULL && error == ERR_OK; write = queued_write_next(write)) {
         if (knowledge_has(&request->have->known, write->parts[0].dot))
             continue;
-        error = add_queued_write(space, write, out);
+        error = add_queued_write(space, write, GUEST_MESSAGE_BYTES_MAX, out);
         parts += write->count;
         if (++writes == FIRST_WINS_DEVICE_WINDOW || parts >= request->operations_max ||
             out->operations.length >= request->bytes_max)
             break;
     }
     return error;
+}
+
+enum err guest_batch_collect_backlog(struct space *space, uint64_t *position,
+                                     const struct guest_batch_request *request,
+                                     struct guest_batch *out)
+{
+    enum err error = ERR_OK;
+    CHECK(*position > 0);
+    *out = (struct guest_batch){.is_last = false};
+    buf_init(&out->operations, GUEST_MESSAGE_BYTES_MAX);
+    for (struct queued_write *write = write_queue_after(&space->queue, *position - 1);
+         write != NULL && error == ERR_OK; write = queued_write_next(write)) {
+        if (!knowledge_has(&request->have->known, write->parts[0].dot))
+            error = add_queued_write(space, write, request->bytes_max, out);
+        if (error == ERR_OK)
+            *position = write->position + 1;
+    }
+    return error == ERR_FULL ? ERR_OK : error;
 }

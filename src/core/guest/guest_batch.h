@@ -59,6 +59,12 @@ WARN_UNUSED enum err guest_batch_collect(struct guest_local *local,
 WARN_UNUSED enum err guest_batch_collect_queued(struct space *space,
                                                 const struct guest_batch_request *request,
                                                 struct guest_batch *out);
+// Collects the queued writes from `position` on that a member lacks, for its backlog, and moves
+// `position` past them. They never exceed `request->bytes_max`, so the batch can be empty. The
+// caller must release `out`.
+WARN_UNUSED enum err guest_batch_collect_backlog(struct space *space, uint64_t *position,
+                                                 const struct guest_batch_request *request,
+                                                 struct guest_batch *out);
 void guest_batch_release(struct guest_batch *batch);
 
 #endif

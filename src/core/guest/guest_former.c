@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/causal/origin_range.h"
 #include "core/guest/guest_dots.h"
+#include "core/space/checkpoint.h"
 #include "core/space/space_store.h"
 
 #include <stdlib.h>
@@ -119,28 +120,80 @@ static enum err load_view(struct loader *loader)
     return error;
 }
 
+struct former_walk {
+    struct guest_former *former;
+    const struct knowledge *queued;
+    struct buf superseded; // the key and dot of each own tentative write that is not live
+};
+
 static bool add_version(void *context, const struct operation *operation, enum operation_form form,
                         uint64_t id_head)
 {
-    struct guest_former *former = context;
+    struct former_walk *walk = context;
+    struct guest_former *former = walk->former;
+    bool is_own = origin_person(operation->dot.origin) == former->person;
     (void)id_head;
-    if (form != OPERATION_BARE &&
-        (operation->is_signed || origin_person(operation->dot.origin) == former->person))
+    if (!(operation->is_signed || is_own) || knowledge_has(walk->queued, operation->dot))
+        return true;
+    if (form != OPERATION_BARE) {
         guest_former_insert(former, former->version_count, operation);
+    } else if (operation->role == OPERATION_TENTATIVE) {
+        buf_append_counted(&walk->superseded, operation->key);
+        buf_append_u64_be(&walk->superseded, operation->dot.origin);
+        buf_append_u64_be(&walk->superseded, operation->dot.sequence);
+    }
     return true;
 }
 
-// Omits the parts that the replica has too.
+// A decision that is still hidden is in no list (rule R42), so its write counts as undecided.
+static enum err add_if_retained(struct guest_former *former, struct space *space, struct slice key,
+                                struct dot dot)
+{
+    enum err error = checkpoint_load_visible(space, key, &space->versions);
+    for (uint32_t i = 0; i < space->versions.count && error == ERR_OK; i++) {
+        const struct version *version = &space->versions.list[i];
+        struct space_key name;
+        struct slice record;
+        struct stored stored;
+        if (!version_is_live(version) || !dot_equal(version->header.dot, dot))
+            continue;
+        space_key_operation(&name, space->id, dot, sha256_head(&version->id));
+        error = overlay_get(space->store, STORE_OPERATIONS, space_key_slice(&name), &record);
+        if (error == ERR_OK)
+            error = stored_decode(record, space->id, &stored);
+        if (error == ERR_OK)
+            guest_former_insert(former, former->version_count, &stored.operation);
+    }
+    return error;
+}
+
+static enum err add_stored(struct guest_former *former, struct space *space)
+{
+    struct former_walk walk = {.former = former, .queued = &space->queue.dots};
+    buf_init(&walk.superseded, SIZE_MAX / 2);
+    enum err error = guest_dots_walk_all(space, add_version, &walk);
+    // A replica that lacks the view of its last checkpoint lists its hidden decisions instead.
+    for (struct cursor in = cursor_of(buf_slice(&walk.superseded));
+         error == ERR_OK && cursor_left(&in) > 0 && !space->lacks_view;) {
+        struct slice key = cursor_counted(&in);
+        uint64_t origin = cursor_u64_be(&in);
+        error = add_if_retained(former, space, key, (struct dot){origin, cursor_u64_be(&in)});
+    }
+    buf_release(&walk.superseded);
+    return error;
+}
+
+// A write that was sent ahead can be in the replica too, but must keep its place in the queue.
 static enum err add_queued(struct guest_former *former, struct space *space)
 {
     enum err error = ERR_OK;
+    knowledge_subtract(&former->known, &space->queue.dots);
     for (const struct queued_write *write = write_queue_after(&space->queue, 0);
          write != NULL && error == ERR_OK; write = queued_write_next(write)) {
         struct queued_operations stored;
         error = write_queue_read(space, write, &stored);
         for (uint32_t i = 0; i < stored.count && error == ERR_OK; i++)
-            if (!knowledge_has(&space->known, stored.parts[i].dot))
-                guest_former_insert(former, former->version_count, &stored.parts[i]);
+            guest_former_insert(former, former->version_count, &stored.parts[i]);
         queued_operations_release(&stored);
     }
     return error;
@@ -178,7 +231,7 @@ static enum err load_channel(struct loader *loader, uint64_t id, bool is_wanted,
     if (!space.damaged)
         knowledge_copy(&former->horizon, &space.horizon);
     if (is_wanted)
-        error = guest_dots_walk_all(&space, add_version, former);
+        error = add_stored(former, &space);
     if (is_wanted && error == ERR_OK)
         error = add_queued(former, &space);
     space_release(&space);

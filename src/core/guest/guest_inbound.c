@@ -183,7 +183,7 @@ uint64_t guest_inbound_tick(struct guest_inbound *inbound)
 {
     uint64_t now_us = inbound->local->effects->now_us;
     uint64_t controls = inbound->count > 0 ? controls_revision(inbound->local) : 0;
-    uint64_t wake_us = UINT64_MAX;
+    uint64_t wake_us = guest_backlogs_tick(&inbound->server.backlogs, inbound->local);
     uint32_t listings = 0;
     for (struct list *at = inbound->connections.next, *next; at != &inbound->connections;
          at = next) {

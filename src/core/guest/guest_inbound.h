@@ -35,8 +35,8 @@ void guest_inbound_on_message(struct guest_inbound *inbound, uint64_t connection
 void guest_inbound_on_active(struct guest_inbound *inbound, uint64_t connection);
 void guest_inbound_on_closed(struct guest_inbound *inbound, uint64_t connection);
 
-// Notifies clients of changes and closes idle connections. Returns the time of the next call. Also
-// call it whenever a replica has changed.
+// Advances the backlogs, notifies clients of changes and closes idle connections. Returns the time
+// of the next call. Also call it whenever a replica has changed.
 uint64_t guest_inbound_tick(struct guest_inbound *inbound);
 
 #endif

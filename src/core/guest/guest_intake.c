@@ -185,13 +185,13 @@ static bool is_transaction_ready(struct guest_local *local, const struct guest_a
     return true;
 }
 
-enum guest_outcome guest_intake_operations(struct guest_local *local,
-                                           const struct guest_access *sender,
-                                           struct slice operations, uint32_t operations_max)
+enum guest_outcome guest_intake_charged(struct guest_local *local,
+                                        const struct guest_access *sender,
+                                        struct guest_quota *quota, struct slice operations,
+                                        uint32_t operations_max)
 {
     struct space *space = &sender->replica->space;
     struct cursor in = cursor_of(operations);
-    struct guest_quota quota = {.space = NULL};
     enum guest_outcome worst = GUEST_ACCEPTED;
     struct stamp version = {0}; // of the previous operation
     bool is_ready = true;
@@ -205,15 +205,23 @@ enum guest_outcome guest_intake_operations(struct guest_local *local,
         if (!sender->is_member && space->setting.is_first_wins &&
             stamp_compare(operation.version, version) != 0)
             is_ready = operation.next_key_bytes == 0 ||
-                       is_transaction_ready(local, sender, &quota, start, operation.version);
+                       is_transaction_ready(local, sender, quota, start, operation.version);
         version = operation.version;
         enum guest_outcome outcome =
-            is_ready ? guest_intake_operation(local, sender, &quota, &operation, form)
+            is_ready ? guest_intake_operation(local, sender, quota, &operation, form)
                      : GUEST_REFUSED;
         if (outcome > worst)
             worst = outcome;
     }
     return worst;
+}
+
+enum guest_outcome guest_intake_operations(struct guest_local *local,
+                                           const struct guest_access *sender,
+                                           struct slice operations, uint32_t operations_max)
+{
+    struct guest_quota quota = {.space = NULL};
+    return guest_intake_charged(local, sender, &quota, operations, operations_max);
 }
 
 static enum guest_outcome merge_claim(struct guest_local *local, const struct guest_access *sender,

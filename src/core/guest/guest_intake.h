@@ -34,6 +34,13 @@ enum guest_outcome guest_intake_operations(struct guest_local *local,
                                            const struct guest_access *sender,
                                            struct slice operations, uint32_t operations_max);
 
+// Does the same with a quota that the caller keeps during one event. Counting a quota visits every
+// origin of the replica.
+enum guest_outcome guest_intake_charged(struct guest_local *local,
+                                        const struct guest_access *sender,
+                                        struct guest_quota *quota, struct slice operations,
+                                        uint32_t operations_max);
+
 // Adds the operation IDs in `claim` to this member's version vector. A guest sends the IDs of its
 // own operations that it superseded before it could upload them. They would otherwise remain gaps
 // in the version vector.

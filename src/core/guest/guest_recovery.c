@@ -239,7 +239,9 @@ static bool move_write(struct guest_local *local, struct guest_former *former, s
     for (struct operation *part = parts; part < parts + count; part++) {
         guest_upload_unlink(space, part);
         if (!knowledge_has(&former->known, part->dot)) {
-            queued++;
+            // An earlier process may have moved and admitted it.
+            if (!knowledge_has(&space->known, part->dot))
+                queued++;
             continue;
         }
         enum space_outcome outcome =

@@ -24,6 +24,7 @@ void guest_server_release(struct guest_server *server)
     for (uint32_t i = 0; i < server->roster_count; i++)
         free(server->rosters[i].items);
     free(server->rosters);
+    guest_backlogs_release(&server->backlogs);
 }
 
 void guest_client_release(struct guest_client *client)
@@ -377,7 +378,7 @@ static void encode_pulled_batch(const struct guest_local *local, const struct re
 {
     static const struct knowledge none;
     const struct space *space = &replica->space;
-    struct buf covered = guest_dots_encode(batch->is_last ? &none : &batch->covered.known, NULL);
+    struct buf covered = guest_dots_encode(&batch->covered.known, NULL);
     struct buf strays = guest_dots_encode(batch->is_last ? &none : &batch->covered.strays, NULL);
     struct buf known = guest_dots_encode(batch->is_last ? &space->known : &none, shared);
     struct buf record =
@@ -457,8 +458,9 @@ static bool encode_pulled_part(const struct guest_message_pull *request,
     return true;
 }
 
-static bool on_pull(struct guest_local *local, uint64_t device, const struct guest_access *access,
-                    const struct guest_message_pull *request, struct buf *reply)
+static bool on_pull(const struct guest_server *server, struct guest_local *local, uint64_t device,
+                    const struct guest_access *access, const struct guest_message_pull *request,
+                    struct buf *reply)
 {
     struct guest_progress have = {0};
     struct guest_batch batch = {0};
@@ -474,6 +476,11 @@ static bool on_pull(struct guest_local *local, uint64_t device, const struct gue
     bool ok = cursor_finish(&in) == ERR_OK &&
               guest_dots_decode(request->have_strays, &have.strays) &&
               guest_batch_collect(local, access, &wanted, &batch) == ERR_OK;
+    if (ok && batch.is_last) {
+        knowledge_clear(&batch.covered.known);
+        ok = guest_backlogs_find_next(&server->backlogs, device, request->space,
+                                      &batch.covered.known) == ERR_OK;
+    }
     if (ok && !encode_pulled_part(request, &batch, reply))
         encode_pulled_batch(local, access->replica, &batch, request, shared, reply);
     if (ok && batch.is_last && replica_is_keyspace(access->replica))
@@ -558,6 +565,9 @@ static bool space_of(const struct guest_message *request, uint64_t *out)
     case GUEST_LOST:
         *out = request->lost.space;
         return true;
+    case GUEST_QUEUE:
+        *out = request->queue.space;
+        return true;
     case GUEST_OFFER:
         *out = request->offer.space;
         return true;
@@ -594,11 +604,15 @@ bool guest_server_answer(struct guest_server *server, struct guest_local *local,
     if (access.replica == NULL)
         return done(GUEST_DENIED, reply);
     if (request->kind == GUEST_PULL)
-        return on_pull(local, client->identity.device, &access, &request->pull, reply);
+        return on_pull(server, local, client->identity.device, &access, &request->pull, reply);
     if (request->kind == GUEST_PUSH)
         return on_push(local, client->identity.device, &access, &request->push, reply);
     if (request->kind == GUEST_PART)
         return on_pushed_part(local, client->identity.device, &access, &request->part, reply);
+    if (request->kind == GUEST_QUEUE)
+        return done(guest_backlogs_append(&server->backlogs, local, &client->identity, &access,
+                                          request->queue.operations),
+                    reply);
     struct space *space = &access.replica->space;
     if (!guest_local_is_member(local) || space->damaged)
         return done(GUEST_REFUSED, reply);

@@ -8,13 +8,13 @@
 #ifndef BRUSIO_CORE_GUEST_GUEST_SERVER_H
 #define BRUSIO_CORE_GUEST_GUEST_SERVER_H
 
-#include "core/guest/guest_access.h"
-#include "core/guest/guest_message.h"
+#include "core/guest/guest_backlog.h"
 
 // The state that all incoming guest connections share. A zeroed struct is ready for use.
 struct guest_server {
     struct guest_roster *rosters; // each channel's recent guests; owned; empty on a guest
     uint32_t roster_count;
+    struct guest_backlogs backlogs;
 };
 
 struct guest_channel {

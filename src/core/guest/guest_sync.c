@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/causal/baseline_codec.h"
+#include "core/guest/guest_backlog.h"
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_intake.h"
 #include "core/guest/guest_loss.h"
@@ -13,7 +14,7 @@
 
 #include <stdlib.h>
 
-enum { LONG_US = 1000 * 1000 };
+enum { LONG_US = 1000 * 1000, BACKLOG_REQUESTS_MAX = 4 };
 
 static void end_upload(struct guest_sync *sync)
 {
@@ -72,8 +73,11 @@ static void note_outcome(struct guest_sync *sync, enum guest_outcome outcome)
 
 static void admit_queued(struct guest_sync *sync, struct guest_local *local, struct space *space)
 {
-    if (queue_admission_advance(space, local->effects) != ERR_OK)
+    if (queue_admission_advance(space, local->effects, &sync->backlog.position) != ERR_OK)
         note_outcome(sync, GUEST_REFUSED);
+    // A full disk admits nothing, so all queued writes wait.
+    if (space->room_low)
+        sync->backlog.position = 1;
 }
 
 // --- downloading from the server (pull)
@@ -131,6 +135,15 @@ static void merge_known(struct guest_sync *sync, struct guest_local *local, stru
         publishing_retry(local->effects, replica);
 }
 
+static bool note_backlog(struct guest_sync *sync, struct slice covered)
+{
+    struct knowledge next = {0};
+    bool is_valid = guest_dots_decode(covered, &next);
+    sync->backlog.is_held = !knowledge_is_empty(&next);
+    knowledge_release(&next);
+    return is_valid;
+}
+
 static bool end_pull(struct guest_sync *sync, struct guest_local *local,
                      const struct guest_access *server, const struct guest_message_batch *batch)
 {
@@ -139,7 +152,8 @@ static bool end_pull(struct guest_sync *sync, struct guest_local *local,
     digest_decode(&live, &sync->live);
     knowledge_clear(&sync->known);
     (void)baseline_decode_set(&known, server->replica->space.baseline, &sync->known);
-    if (cursor_finish(&live) != ERR_OK || cursor_finish(&known) != ERR_OK)
+    if (cursor_finish(&live) != ERR_OK || cursor_finish(&known) != ERR_OK ||
+        !note_backlog(sync, batch->covered))
         return false;
     sync->has_news |= !knowledge_contains(&sync->have.known, &sync->known);
     if (server->is_member)
@@ -342,8 +356,39 @@ static bool ask_push(struct guest_sync *sync, struct guest_local *local,
     return has_request;
 }
 
+// Sends the writes that wait in the queue ahead of their turn (rule R49). The member's next change
+// starts another synchronization.
+static bool ask_backlog(struct guest_sync *sync, struct space *space, struct buf *request)
+{
+    struct guest_backlog_upload *backlog = &sync->backlog;
+    size_t room = GUEST_BACKLOG_BYTES_MAX - backlog->bytes;
+    size_t budget = sync->budget.upload_bytes;
+    const struct guest_batch_request wanted = {.have = &sync->have,
+                                               .bytes_max = budget < room ? budget : room};
+    // A full disk makes every download fail. Any other failure would affect these writes too.
+    bool is_promising = !sync->was_paused && (sync->outcome == GUEST_ACCEPTED || space->room_low);
+    // A slow line is busy anyway, so further requests would only delay the outcomes.
+    uint32_t requests_max = budget > GUEST_BUDGET_BYTES_MIN ? BACKLOG_REQUESTS_MAX : 1;
+    struct guest_batch batch;
+    if (!backlog->is_supported || backlog->is_held || backlog->position == 0 || !is_promising ||
+        backlog->requests >= requests_max)
+        return false;
+    bool asks = guest_batch_collect_backlog(space, &backlog->position, &wanted, &batch) == ERR_OK &&
+                batch.operations.length > 0;
+    const struct guest_message message = {
+        .kind = GUEST_QUEUE,
+        .queue = {.space = sync->space, .operations = buf_slice(&batch.operations)}};
+    if (asks) {
+        guest_message_encode(request, &message);
+        backlog->requests++;
+        backlog->bytes += batch.operations.length;
+    }
+    guest_batch_release(&batch);
+    return asks;
+}
+
 // A full disk has room neither for the queued writes nor for the decisions that they wait for, so
-// the device uploads them from the queue. The member's next change starts another synchronization.
+// the device uploads from the queue even those that no backlog takes.
 static bool ask_queue_push(struct guest_sync *sync, struct guest_local *local,
                            const struct guest_access *server, struct buf *request)
 {
@@ -351,7 +396,8 @@ static bool ask_queue_push(struct guest_sync *sync, struct guest_local *local,
     const struct guest_batch_request wanted = {&sync->have, GUEST_BATCH_OWN, GUEST_PUSH_OPERATIONS,
                                                sync->budget.upload_bytes};
     struct guest_batch batch;
-    if (!space->room_low || space->queue.writes.count == 0 || sync->has_pushed_queue)
+    if (!space->room_low || space->queue.writes.count == 0 || sync->has_pushed_queue ||
+        sync->backlog.is_held || sync->backlog.requests > 0)
         return false;
     sync->has_pushed_queue = true;
     bool asks = guest_batch_collect_queued(space, &wanted, &batch) == ERR_OK &&
@@ -360,9 +406,9 @@ static bool ask_queue_push(struct guest_sync *sync, struct guest_local *local,
     return asks;
 }
 
-// A long download or repair alternates with uploads of the small writes that are not confirmed yet
-// (rule R48). The member's version vector is unknown, so these uploads have no claim and their
-// outcome is ignored. The regular upload repeats what the member still lacks.
+// A long download, repair or backlog alternates with uploads of the small writes that are not
+// confirmed yet (rule R48). The member's version vector may be unknown, so these uploads have no
+// claim and their outcome is ignored. The regular upload repeats what the member still lacks.
 static bool ask_early_push(struct guest_sync *sync, struct guest_local *local,
                            const struct guest_access *server, struct buf *request)
 {
@@ -370,12 +416,15 @@ static bool ask_early_push(struct guest_sync *sync, struct guest_local *local,
     const struct guest_batch_request wanted = {sent, GUEST_BATCH_OWN, GUEST_PUSH_OPERATIONS,
                                                sync->budget.upload_bytes};
     struct guest_batch batch = {0};
+    bool sends_backlog = sync->stage == GUEST_SYNC_PUSH && sync->backlog.requests > 0;
     if (!server->is_member || server->is_control || !guest_sync_is_long(sync, local) ||
-        (sync->stage != GUEST_SYNC_PULL && sync->stage != GUEST_SYNC_REPAIR))
+        (sync->stage != GUEST_SYNC_PULL && sync->stage != GUEST_SYNC_REPAIR && !sends_backlog))
         return false;
+    queue_admission_pass(&server->replica->space, local->effects);
     guest_dots_of_person(&server->replica->space.stable, local->config.person,
                          &batch.covered.known);
-    bool ok = guest_progress_add(sent, &batch.covered);
+    bool ok = guest_progress_add(sent, &batch.covered) &&
+              (!sends_backlog || guest_progress_add(sent, &sync->have));
     guest_batch_release(&batch);
     bool asks = ok && guest_batch_collect(local, server, &wanted, &batch) == ERR_OK &&
                 guest_progress_add(sent, &batch.covered) && batch.operations.length > 0 &&
@@ -408,6 +457,9 @@ static void mark_verified(struct guest_sync *sync, struct guest_local *local,
     if (replica->space.setting.is_first_wins) {
         merge_known(sync, local, replica);
         guest_loss_check_parents(local, &replica->space, &sync->known);
+        // The merge has revealed which queued writes the member has taken from its backlog.
+        if (queue_admission_remove_known(&replica->space, local->effects) != ERR_OK)
+            note_outcome(sync, GUEST_REFUSED);
     }
     space_mark_repaired(&replica->space, local->effects);
     guest_recovery_on_downloaded(local, replica, sync->was_paused);
@@ -473,7 +525,9 @@ bool guest_sync_next(struct guest_sync *sync, struct guest_local *local,
         return true;
     }
     if (sync->stage == GUEST_SYNC_PUSH) {
-        if (ask_push(sync, local, server, request) || ask_queue_push(sync, local, server, request))
+        if (ask_push(sync, local, server, request) ||
+            ask_backlog(sync, &server->replica->space, request) ||
+            ask_queue_push(sync, local, server, request))
             return true;
         if (begin_relaying(sync, server) && ask_push(sync, local, server, request))
             return true;

@@ -37,6 +37,15 @@ struct guest_upload {
     bool must_be_whole; // the member has no room for parts
 };
 
+// The queued writes that one synchronization sends ahead of their turn (rule R49).
+struct guest_backlog_upload {
+    bool is_supported; // by the server; the caller sets it
+    bool is_held;      // the server still has writes from an earlier synchronization
+    uint64_t position; // in the queue, of the next write to send; 0 if there is none
+    uint32_t requests;
+    size_t bytes;
+};
+
 // The progress of one channel's synchronization.
 struct guest_sync {
     enum guest_sync_stage stage;
@@ -57,6 +66,7 @@ struct guest_sync {
     enum guest_batch_scope scope; // of the pushes
     bool is_last_push;
     bool has_pushed_queue;
+    struct guest_backlog_upload backlog;
     bool was_paused; // the first-wins keyspace, when this sync began
     struct guest_upload upload;
     struct guest_transfer transfer; // set by each reply that continues one

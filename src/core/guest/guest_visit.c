@@ -236,6 +236,7 @@ static void begin_sync(const struct guest_visit *visit, const struct guest_local
     shared->sync = guest_sync_new(local, &replica->space, visit->member, visit->has_parts);
     shared->was_paused = guest_keyspaces_is_paused(&local->node.agreement->map, replica);
     shared->sync->was_paused = shared->was_paused;
+    shared->sync->backlog.is_supported = visit->version >= GUEST_PROTOCOL_VERSION_QUEUE;
 }
 
 // Appends the next synchronization request for the replicas that this guest shares with the server.
@@ -409,7 +410,8 @@ static bool on_welcome(struct guest_visit *visit, struct guest_local *local,
     visit->member = is_with_member(visit) && welcome->member <= NODES_MAX ? (node_id)welcome->member
                                                                           : NODE_NONE;
     visit->may_stay = welcome->may_stay;
-    visit->has_parts = is_with_member(visit) && welcome->version >= GUEST_PROTOCOL_VERSION_PARTS;
+    visit->version = is_with_member(visit) ? welcome->version : 0;
+    visit->has_parts = visit->version >= GUEST_PROTOCOL_VERSION_PARTS;
     visit->is_behind = welcome->is_behind != 0;
     return take_channels(visit, local, welcome->channels);
 }

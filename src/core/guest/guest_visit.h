@@ -46,9 +46,10 @@ struct guest_visit {
     size_t list_piece_bytes;
     uint64_t list_id;
     uint64_t list_held_bytes;
-    bool may_list;  // the last request was not a LOST
-    bool has_parts; // the server supports PART
-    bool is_behind; // the server may lack old writes, so it cannot provide a first download
+    bool may_list;    // the last request was not a LOST
+    bool has_parts;   // the server supports PART
+    uint64_t version; // of the member's protocol, or 0 if it does not support PART
+    bool is_behind;   // the server may lack old writes, so it cannot provide a first download
     bool is_greeted;
     bool is_last; // the server's cluster was restored, so the guest only inquires and starts over
     bool needs_greeting;

@@ -22,7 +22,8 @@ struct selection {
 struct batch_keys {
     struct decision_builder builder;
     struct decision_batches *batches;
-    struct buf linked; // the keys that were visited together with another, each with its length
+    struct buf linked;     // the keys that were visited together with another, each with its length
+    uint32_t device_steps; // the decided writes of devices
 };
 
 void decision_batches_release(struct decision_batches *batches)
@@ -153,9 +154,9 @@ static enum err append_decisions(struct batch_keys *page, const struct forecast 
     for (uint32_t i = 0; i < count && error == ERR_OK; i++)
         if (!forecast->steps[i].is_repeat)
             error = append_records(builder, &forecast->steps[i]);
-    page->batches->has_full_window |=
-        count >= FIRST_WINS_DEVICE_WINDOW &&
-        origin_person(forecast->steps[count - 1].write->header.dot.origin) != 0;
+    if (count > 0 && origin_person(forecast->steps[count - 1].write->header.dot.origin) != 0)
+        page->device_steps += count;
+    page->batches->has_full_window |= page->device_steps >= FIRST_WINS_DEVICE_WINDOW;
     free(by_key);
     return error;
 }

@@ -1,11 +1,14 @@
 #include "core/space/queue_admission.h"
 
+#include "core/space/checkpoint.h"
 #include "core/space/queue_intake.h"
 #include "core/space/space_change.h"
 #include "core/space/space_origin.h"
 
 enum {
     PARTS_PER_CALL = 512,
+    // A member has usually decided a write that was sent ahead, so the write only leaves the queue.
+    SENT_PARTS_PER_CALL = 8192,
     PASSING_ATTEMPTS_PER_CALL = 128,
     // A write that passes others leaves a gap in the members' version vectors, which every reply
     // carries.
@@ -43,11 +46,31 @@ static enum err examine_part(struct space *space, const struct queued_part *part
     return error;
 }
 
+// The replica would keep no value of a write that a hidden decision supersedes, but reads need it
+// until the next checkpoint (rule R42).
+static enum err check_hidden_decision(struct space *space, const struct queued_part *part,
+                                      enum queue_verdict *out)
+{
+    if (!checkpoint_is_awaited(space))
+        return ERR_OK;
+    enum err error = space_hand_load(space, part->key->name);
+    if (error != ERR_OK || !versions_cover(&space->versions, part->dot))
+        return error;
+    error = checkpoint_load_visible(space, part->key->name, &space->versions);
+    if (!versions_cover(&space->versions, part->dot))
+        *out = QUEUE_WAIT;
+    return error;
+}
+
 static enum err examine(struct space *space, const struct queued_write *write,
                         enum queue_verdict *out)
 {
     enum err error = ERR_OK;
     *out = follows_skipped(write) ? QUEUE_SKIP : QUEUE_ADMIT;
+    for (uint32_t i = 0; i < write->count && error == ERR_OK && *out == QUEUE_ADMIT; i++)
+        error = check_hidden_decision(space, &write->parts[i], out);
+    if (*out != QUEUE_ADMIT)
+        return error;
     for (uint32_t i = 0; i < write->count && error == ERR_OK && *out != QUEUE_SKIP; i++)
         if (!knowledge_has(&space->known, write->parts[i].dot))
             error = examine_part(space, &write->parts[i], out);
@@ -97,7 +120,7 @@ static uint64_t count_gaps(const struct write_queue *queue)
 }
 
 // Admitting a write can append its successors to the list.
-static enum err admit_independent(struct space *space, struct effects *effects)
+static enum err admit_independent(struct space *space, struct effects *effects, bool includes_sent)
 {
     struct list *independent = &space->queue.independent;
     struct list *kept = independent; // the last write that stays
@@ -106,27 +129,53 @@ static enum err admit_independent(struct space *space, struct effects *effects)
                          kept->next != independent && count_gaps(&space->queue) < GAPS_MAX;
          i++) {
         enum queue_verdict verdict = QUEUE_WAIT;
-        error =
-            try_admit(space, effects, LIST_ITEM(kept->next, struct queued_write, link), &verdict);
+        struct queued_write *write = LIST_ITEM(kept->next, struct queued_write, link);
+        if (includes_sent || !write->is_sent)
+            error = try_admit(space, effects, write, &verdict);
         if (verdict != QUEUE_ADMIT)
             kept = kept->next;
     }
     return error;
 }
 
-enum err queue_admission_advance(struct space *space, struct effects *effects)
+enum err queue_admission_advance(struct space *space, struct effects *effects, uint64_t *waiting)
 {
     struct queued_write *next = write_queue_after(&space->queue, 0);
-    enum queue_verdict verdict = QUEUE_ADMIT;
     enum err error = ERR_OK;
-    for (uint32_t parts = 0;
-         next != NULL && error == ERR_OK && verdict != QUEUE_WAIT && parts < PARTS_PER_CALL;) {
+    uint32_t parts = 0, sent_parts = 0;
+    *waiting = 0;
+    while (next != NULL && error == ERR_OK && *waiting == 0 && parts < PARTS_PER_CALL &&
+           sent_parts < SENT_PARTS_PER_CALL) {
         struct queued_write *write = next;
+        uint32_t *counter = write->is_sent ? &sent_parts : &parts;
         uint32_t count = write->count;
+        enum queue_verdict verdict = QUEUE_SKIP;
         next = queued_write_next(write);
         error = try_admit(space, effects, write, &verdict);
         if (verdict == QUEUE_ADMIT)
-            parts += count;
+            *counter += count;
+        if (verdict == QUEUE_WAIT)
+            *waiting = write->position;
     }
-    return error == ERR_OK && verdict == QUEUE_WAIT ? admit_independent(space, effects) : error;
+    return error == ERR_OK && *waiting != 0 ? admit_independent(space, effects, true) : error;
+}
+
+void queue_admission_pass(struct space *space, struct effects *effects)
+{
+    (void)admit_independent(space, effects, false);
+}
+
+enum err queue_admission_remove_known(struct space *space, struct effects *effects)
+{
+    enum queue_verdict verdict = QUEUE_ADMIT;
+    enum err error = ERR_OK;
+    for (uint32_t parts = 0;
+         error == ERR_OK && verdict == QUEUE_ADMIT && parts < SENT_PARTS_PER_CALL;) {
+        struct queued_write *write = write_queue_after(&space->queue, 0);
+        if (write == NULL || !knowledge_has(&space->known, write->parts[0].dot))
+            break;
+        parts += write->count;
+        error = try_admit(space, effects, write, &verdict);
+    }
+    return error;
 }

@@ -11,12 +11,23 @@ static void note_expiry(struct write_queue *queue, uint64_t expiry_ms)
 
 // --- the states of the keys in the replica
 
-// Returns whether any write was not marked yet.
-static bool mark_decided(struct queued_key *key, const struct versions *versions)
+static bool has_step(const struct forecast *forecast, struct dot dot)
+{
+    for (uint32_t i = 0; i < forecast->count; i++)
+        if (dot_equal(forecast->steps[i].write->header.dot, dot))
+            return true;
+    return false;
+}
+
+// Marks the writes that the key's state in the replica already includes. A download brings the
+// decisions about writes that were sent ahead, and the undecided writes themselves. Returns whether
+// any write was not marked yet.
+static bool mark_decided(struct queued_key *key, const struct forecast *forecast,
+                         const struct versions *versions)
 {
     bool has_marked = false;
     for (struct queued_part *part = queued_part_at(key, key->parts.next);
-         part != NULL && versions_cover(versions, part->dot);
+         part != NULL && (versions_cover(versions, part->dot) || has_step(forecast, part->dot));
          part = queued_part_at(key, part->link.next)) {
         has_marked |= !part->write->is_decided;
         part->write->is_decided = true;
@@ -35,7 +46,8 @@ static enum err find_prospect(struct space *space, struct forecast_key *key, str
     return error;
 }
 
-static enum err copy_state(struct space *space, struct forecast_key *from, struct queued_key *key)
+static enum err copy_state(struct space *space, const struct forecast *forecast,
+                           struct forecast_key *from, struct queued_key *key)
 {
     struct write_queue *queue = &space->queue;
     const struct queued_part *first = LIST_ITEM(key->parts.next, struct queued_part, link);
@@ -48,7 +60,7 @@ static enum err copy_state(struct space *space, struct forecast_key *from, struc
         return error;
     if (from->latest != NULL && !from->latest->header.is_delete)
         state = (struct queued_state){from->latest->header.version, from->latest->header.expiry_ms};
-    bool has_changed = mark_decided(key, &from->versions) ||
+    bool has_changed = mark_decided(key, forecast, &from->versions) ||
                        stamp_compare(state.version, key->state.version) != 0 ||
                        state.expiry_ms != key->state.expiry_ms || parent != key->parent ||
                        previous != key->previous;
@@ -75,7 +87,7 @@ static enum err load_states(struct space *space, struct slice name)
          from = from->next) {
         struct queued_key *key = write_queue_find_key(&space->queue, from->name);
         if (key != NULL)
-            error = copy_state(space, from, key);
+            error = copy_state(space, &forecast, from, key);
     }
     forecast_release(&forecast);
     return error;

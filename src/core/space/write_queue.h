@@ -59,7 +59,7 @@ struct queued_write {
     uint64_t position; // of its last part; the parts of a queue are numbered from 1
     struct stamp version;
     bool is_decided;  // it was uploaded before the device returned to an older copy of its disk
-    bool is_sent;     // this process has uploaded it from the queue, because the disk was full
+    bool is_sent;     // this process has sent it to a member ahead of its turn
     struct list link; // in `independent`, or in no list
     enum prospect prospect;
     uint32_t count;

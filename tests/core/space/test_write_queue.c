@@ -74,9 +74,9 @@ static struct stamp sell(struct space_bench *bench, unsigned replica, unsigned f
 static void synchronize(struct space_bench *bench, unsigned replica)
 {
     bench_send(bench, PRIMARY, replica);
-    assert_int_equal(
-        queue_admission_advance(bench_space(bench, replica), bench_effects(bench, replica)),
-        ERR_OK);
+    assert_int_equal(queue_admission_advance(bench_space(bench, replica),
+                                             bench_effects(bench, replica), &(uint64_t){0}),
+                     ERR_OK);
     bench_step(bench, replica);
     bench_send(bench, replica, PRIMARY);
     bench_decide(bench, PRIMARY);
@@ -225,7 +225,8 @@ TEST_WITH(test_write_queue__a_full_disk_keeps_the_queue, set_up, tear_down)
     struct stamp last = sell(*state, TILL, 1, SALES);
     synchronize(*state, TILL);
     till->room_low = true;
-    assert_int_equal(queue_admission_advance(till, bench_effects(*state, TILL)), ERR_BUSY);
+    assert_int_equal(queue_admission_advance(till, bench_effects(*state, TILL), &(uint64_t){0}),
+                     ERR_BUSY);
     till->room_low = false;
     drain(*state, TILL);
     assert_int_equal(outcome_of(*state, last), OUTCOME_FINAL);

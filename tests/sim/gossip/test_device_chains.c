@@ -1,10 +1,15 @@
 // An offline device sells from one stock key, and uploads the chain of transactions (rule R49).
 #include "guest_bench.h"
 
+#include "core/causal/origin_range.h"
+#include "core/guest/guest_backlog.h"
 #include "core/space/outcome.h"
 #include "model/conditional_codec.h"
 #include "sim/gossip/device_oracle.h"
+#include "sim/gossip/guest_probe.h"
 #include "testing.h"
+
+#include <stdlib.h>
 
 enum { PERSON = 2, SALES = 600, SALES_PER_RUN = 200, SYNC_SECONDS_MAX = 10, SALE_BYTES_MAX = 1000 };
 
@@ -94,5 +99,74 @@ TEST(test_device_chains__a_device_with_a_full_disk_uploads_its_queue)
     assert_true(is_final(device, QUEUED_SALES));
     assert_int_equal(device_oracle_space(device, DEVICE_SEATS)->queue.writes.count, 0);
     assert_int_equal(device_oracle_space(device, DEVICE_SEATS)->origin, origin);
+    guest_bench_free(world);
+}
+
+TEST(test_device_chains__a_long_round_trip_does_not_limit_the_rate)
+{
+    enum { SALES_PER_SECOND_MIN = 100, FIRST_SALE_SECONDS_MAX = 120 };
+    const struct guest_limits limits = guest_limits_default();
+    struct guest_world *world = guest_bench_new(&limits);
+    struct guest_machine *device = add_till(world);
+    for (unsigned receipt = 1; receipt <= SALES; receipt++)
+        sell(device, receipt);
+    device->endpoint.line = (struct guest_line){.bytes_per_s = 1250000, .round_trip_us = 600000};
+    guest_world_set_side(world, device, 0);
+    for (unsigned i = 0; i < FIRST_SALE_SECONDS_MAX && !is_final(world->machines, 1); i++)
+        guest_bench_run(world, 1);
+    guest_bench_run(world, SALES / SALES_PER_SECOND_MIN);
+    assert_true(is_final(world->machines, SALES));
+    guest_bench_free(world);
+}
+
+// Sends a write with a quarter of a backlog's bytes, and returns the reply's outcome.
+static uint64_t send_ahead(struct guest_probe *probe, uint64_t space, uint64_t sequence)
+{
+    enum { VALUE_BYTES = GUEST_BACKLOG_BYTES_MAX / 4 };
+    uint8_t *value = memory_zeroed(1, VALUE_BYTES);
+    uint64_t origin = origin_of_person(PERSON, 1);
+    struct operation write = {.space = space,
+                              .dot = {origin, sequence},
+                              .counter = sequence,
+                              .key = slice_of_text("stock"),
+                              .role = OPERATION_TENTATIVE,
+                              .version = {sequence, origin}};
+    struct guest_message reply;
+    struct buf bytes;
+    operation_set_value(&write, slice_of(value, VALUE_BYTES));
+    buf_init(&bytes, OPERATION_BYTES_MAX);
+    operation_encode(&bytes, &write, OPERATION_PUT);
+    const struct guest_message request = {.kind = GUEST_QUEUE, .queue = {space, buf_slice(&bytes)}};
+    assert_true(guest_probe_ask(probe, &request, &reply));
+    buf_release(&bytes);
+    // The member advances its backlogs only at a tick.
+    guest_world_run(probe->world, 2 * GUEST_TICK_US_MIN);
+    free(value);
+    return reply.done.outcome;
+}
+
+TEST(test_device_chains__a_member_bounds_the_backlog_of_undecided_writes_and_drops_it)
+{
+    const struct guest_limits limits = guest_limits_default();
+    struct guest_world *world = guest_bench_new(&limits);
+    struct guest_machine *device = add_till(world);
+    const struct space *seats = device_oracle_space(world->machines, DEVICE_SEATS);
+    struct guest_probe probe;
+    uint64_t sent = 0;
+    // A member without a quorum decides nothing.
+    for (uint32_t i = 1; i < GUEST_WORLD_MEMBERS; i++)
+        guest_machine_crash(&world->machines[i]);
+    guest_probe_open(&probe, world, &device->guest_config.self, world->machines);
+    while (sent < 2 * FIRST_WINS_DEVICE_WINDOW &&
+           send_ahead(&probe, seats->id, sent + 1) == GUEST_ACCEPTED)
+        sent++;
+    assert_int_equal(knowledge_greatest(&seats->known, origin_of_person(PERSON, 1)),
+                     FIRST_WINS_DEVICE_WINDOW);
+    assert_int_equal(sent, FIRST_WINS_DEVICE_WINDOW + 3);
+    guest_probe_close(&probe);
+    guest_world_run(world, GUEST_BACKLOG_IDLE_US + GUEST_WORLD_SECOND_US);
+    guest_probe_open(&probe, world, &device->guest_config.self, world->machines);
+    assert_int_equal(send_ahead(&probe, seats->id, sent + 1), GUEST_ACCEPTED);
+    guest_probe_close(&probe);
     guest_bench_free(world);
 }
