@@ -208,18 +208,20 @@ bool guest_restore_record_finished(struct guest_restore *restore, const struct g
     bool has_list = false;
     while (gossip != NULL && (former = guest_recovery_take_report(&restore->formers)) != NULL) {
         struct replica *replica = replica_find(gossip, former->successor);
+        if (former->report == GUEST_FORMER_RECOVERED) {
+            mark_recovered(former);
+            continue;
+        }
         if (former->report == GUEST_FORMER_LIST_ANSWERED) {
             log_line(LOG_INFO, "%s",
                      former->is_list_accepted
                          ? "uploaded the list of lost decisions"
                          : "the cluster did not take the list of lost decisions, "
                            "which needs write access and a paused keyspace");
-            mark_recovered(former);
             continue;
         }
-        if (former->report == GUEST_FORMER_COMPLETE &&
-            save_lost_decisions(restore, former, replica) && former->list.length == 0)
-            mark_recovered(former);
+        if (former->report == GUEST_FORMER_COMPLETE)
+            former->must_repeat = !save_lost_decisions(restore, former, replica);
         has_list |= former->list.length > 0;
         if (replica != NULL)
             log_report(former, replica);

@@ -237,18 +237,21 @@ class Devices(cluster.ClusterTest):
         self.expect(self.office.client(1).ask("GET", "/v1/kv/seats/2A"), 404)
         await_value(van.own(), "seats/3A?view=stable", b"Bruno")
 
+    def restore(self, device: guests.Guest) -> None:
+        self.office.stop()
+        self.office = self.new_cluster(1)
+        self.office.succeed("restore", self.backup)
+        device.join(self.invite("--keyspace", "seats"))
+
     def lose_sales(self, *sales: tuple[str, str]) -> tuple[guests.Guest, list[str]]:
         """Restores a backup that predates a device's final sales, and waits for the device's list."""
         self.begin(1)
         van = self.join("van")
-        backup = os.path.join(self.office.scratch, "backup")
-        self.office.succeed("backup", backup)
+        self.backup = os.path.join(self.office.scratch, "backup")
+        self.office.succeed("backup", self.backup)
         writes = [self.put(van.own(), f"seats/{seat}", value) for seat, value in sales]
         self.assertEqual({people.ask(van.own(), "GET", write)["outcome"] for write in writes}, {"final"})
-        self.office.stop()
-        self.office = self.new_cluster(1)
-        self.office.succeed("restore", backup)
-        van.join(self.invite("--keyspace", "seats"))
+        self.restore(van)
         self.await_lists(1)
         return van, writes
 
@@ -267,6 +270,18 @@ class Devices(cluster.ClusterTest):
         for seat, value in [("1A", "Anna"), *plans]:
             await_value(van.own(), f"seats/{seat}?view=stable", value.encode())
         self.expect(van.own().ask("GET", "/readyz"), 200)
+
+    def test_a_second_restore_before_the_resume_gets_the_list_again(self) -> None:
+        van, writes = self.lose_sales(("1A", "Anna"))
+        cluster.wait_for("the van knows that its list has arrived", lambda: "uploaded the list" in van.log(1))
+        self.restore(van)
+        self.assertEqual(self.await_lists(2)["puts"], 1)
+        self.expect(van.own().ask("GET", "/v1/kv/seats/1A"), 503)
+        self.office.succeed("keyspaces", "resume", "seats", "--yes")
+        await_value(van.own(), "seats/1A?view=stable", b"Anna")
+        self.assertEqual(people.ask(van.own(), "GET", writes[0])["outcome"], "final")
+        markers = os.path.join(van.directory, "node-1", "before-restore-*", "recovered-*")
+        cluster.wait_for("both stores are recovered, with their grants", lambda: len(glob.glob(markers)) == 4)
 
     def test_discarded_sales_are_rejected(self) -> None:
         van, writes = self.lose_sales(("1A", "Anna"), ("1A", "Bruno"))

@@ -46,6 +46,7 @@ struct guest_former {
     uint64_t recovered;        // the number of operations that members have accepted
     bool has_moved;            // the successor has all of the device's own writes
     uint64_t moved_token;      // they are durable with this store write
+    bool awaits_resume;        // the successor was paused at its last synchronization
     bool is_ahead;             // it has decisions that its paused successor lacks
     struct buf list;    // of lost decisions (lost_list.h), until a member has answered its upload
     size_t list_offset; // of the piece that is uploaded next
@@ -57,8 +58,10 @@ struct guest_former {
         GUEST_FORMER_UNREPORTED,
         GUEST_FORMER_PARTIAL,
         GUEST_FORMER_COMPLETE,
-        GUEST_FORMER_LIST_ANSWERED
+        GUEST_FORMER_LIST_ANSWERED,
+        GUEST_FORMER_RECOVERED
     } report;
+    bool must_repeat; // the caller has failed to list its lost decisions
 };
 
 struct guest_formers {

@@ -409,8 +409,10 @@ void guest_recovery_on_downloaded(struct guest_local *local, const struct replic
         if (!former->was_recovered && former->successor == 0 &&
             is_successor(local, former, replica))
             former->successor = replica->space.id;
-        if (former->successor == replica->space.id)
-            former->is_ahead = was_paused && has_lost_decisions(former, &replica->space);
+        if (former->successor != replica->space.id)
+            continue;
+        former->awaits_resume = was_paused;
+        former->is_ahead = was_paused && has_lost_decisions(former, &replica->space);
     }
     if (!was_paused)
         guest_keyspaces_resume(&local->node, replica);
@@ -434,13 +436,22 @@ bool guest_recovery_is_pending(const struct guest_local *local)
     return false;
 }
 
+// A second restore would lose the uploaded list, so the former replica is needed until the device
+// has downloaded the result of the resume.
+static enum guest_former_report next_report(const struct guest_former *former)
+{
+    if (former->report < GUEST_FORMER_COMPLETE)
+        return former->has_denied ? GUEST_FORMER_PARTIAL : GUEST_FORMER_COMPLETE;
+    if (former->is_list_answered && former->report < GUEST_FORMER_LIST_ANSWERED)
+        return GUEST_FORMER_LIST_ANSWERED;
+    bool is_needed = former->list.length > 0 || former->awaits_resume || former->must_repeat;
+    return is_needed ? former->report : GUEST_FORMER_RECOVERED;
+}
+
 struct guest_former *guest_recovery_take_report(struct guest_formers *formers)
 {
     for (struct guest_former *former = NULL; (former = next_former(formers, former)) != NULL;) {
-        enum guest_former_report report =
-            former->has_denied ? GUEST_FORMER_PARTIAL : GUEST_FORMER_COMPLETE;
-        if (former->is_list_answered)
-            report = GUEST_FORMER_LIST_ANSWERED;
+        enum guest_former_report report = next_report(former);
         if (former->is_finished && report > former->report) {
             former->report = report;
             return former;

@@ -35,8 +35,8 @@ void guest_recovery_on_piece(struct guest_former *former, size_t end_offset, uin
 // Returns whether the guest still has something to offer for a downloaded channel.
 bool guest_recovery_is_pending(const struct guest_local *local);
 
-// Returns a former replica whose `report` has just advanced, or NULL. After GUEST_FORMER_COMPLETE,
-// the caller need not load it at a later start, unless it has a `list` to upload.
+// Returns a former replica whose `report` has just advanced, or NULL. At GUEST_FORMER_COMPLETE, the
+// caller lists its lost decisions. After GUEST_FORMER_RECOVERED, no later start needs to load it.
 struct guest_former *guest_recovery_take_report(struct guest_formers *formers);
 
 // Moves a device's own writes into the keyspaces that it has downloaded again. Returns true if it
