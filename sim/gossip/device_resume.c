@@ -45,7 +45,7 @@ enum device_recovery_stage device_resume_stage(const struct guest_machine *devic
         const struct guest_former *former = LIST_ITEM(at, const struct guest_former, link);
         if (former->space != seats->space.id)
             continue;
-        if (former->list.length > 0)
+        if (former->upload.list.length > 0)
             return DEVICE_RECOVERY_UPLOADING;
         if (former->is_finished || former->was_recovered)
             return device_oracle_is_downloading(device, DEVICE_SEATS) ? DEVICE_RECOVERY_WAITING

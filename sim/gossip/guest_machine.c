@@ -294,7 +294,7 @@ static bool lacks_marker(void *formers, uint64_t space)
     const struct list *list = &((struct guest_formers *)formers)->channels;
     for (const struct list *at = list->next; at != list; at = at->next) {
         const struct guest_former *former = LIST_ITEM(at, const struct guest_former, link);
-        bool is_done = former->report == GUEST_FORMER_COMPLETE && former->list.length == 0 &&
+        bool is_done = former->report == GUEST_FORMER_COMPLETE && former->upload.list.length == 0 &&
                        !former->awaits_resume;
         if (former->space == space && (former->was_recovered || is_done))
             return false;

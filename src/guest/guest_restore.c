@@ -214,7 +214,7 @@ bool guest_restore_record_finished(struct guest_restore *restore, const struct g
         }
         if (former->report == GUEST_FORMER_LIST_ANSWERED) {
             log_line(LOG_INFO, "%s",
-                     former->is_list_accepted
+                     former->upload.is_accepted
                          ? "uploaded the list of lost decisions"
                          : "the cluster did not take the list of lost decisions, "
                            "which needs write access and a paused keyspace");
@@ -222,7 +222,7 @@ bool guest_restore_record_finished(struct guest_restore *restore, const struct g
         }
         if (former->report == GUEST_FORMER_COMPLETE)
             former->must_repeat = !save_lost_decisions(restore, former, replica);
-        has_list |= former->list.length > 0;
+        has_list |= former->upload.list.length > 0;
         if (replica != NULL)
             log_report(former, replica);
         log_missing_channel(restore);

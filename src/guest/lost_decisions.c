@@ -73,7 +73,7 @@ enum err lost_decisions_save(const char *directory, const struct store *store,
                  "the cluster has lost %" PRIu64 " of the decisions in keyspace \"%s\"; "
                  "they are listed in %s%s, and %s",
                  listing.count, keyspace, directory, name,
-                 former->list.length > 0
+                 former->upload.list.length > 0
                      ? "will be offered to `brusio keyspaces resume`"
                      : "you must repeat them before the keyspace is used again");
     buf_release(&listing.lines);

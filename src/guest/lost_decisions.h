@@ -5,7 +5,7 @@
 #include "core/guest/guest_former.h"
 
 // Compares a former replica in `store` with its successor. If decisions are lost, durably writes
-// them to a file in `directory`, and logs a warning. Also sets `former->list`.
+// them to a file in `directory`, and logs a warning. Also sets `former->upload.list`.
 WARN_UNUSED enum err lost_decisions_save(const char *directory, const struct store *store,
                                          struct guest_former *former, struct replica *successor);
 

@@ -3,6 +3,7 @@
 import glob
 import json
 import os
+import pathlib
 import unittest
 import urllib.parse
 from typing import Any
@@ -330,6 +331,75 @@ class Devices(cluster.ClusterTest):
                          ["rejected", "final"])
         self.expect(client.ask("GET", "/v1/kv/seats/1A"), 404)
         await_value(early.own(), "seats/plan?view=stable", "é".encode() * 40000)
+
+    def damage(self, pattern: bytes) -> None:
+        """Changes every copy of these bytes in the only member's store."""
+        self.office.succeed("compact")
+        self.office.stop()
+        store = pathlib.Path(self.office.directory, "node-1", "data", "data.mdb")
+        store.write_bytes(store.read_bytes().replace(pattern, pattern.swapcase()))
+        self.assertEqual(self.office.start().command("verify").status, 1)
+
+    def test_resuming_a_damaged_keyspace_offers_the_newest_copies_of_devices(self) -> None:
+        def sell(seat: str, value: str) -> None:
+            people.ask(self.office.client(1), "POST", "/v1/txn", {"keyspace": "seats", "then": [
+                {"op": "put", "key": seat, "value": value}, {"op": "put", "key": "last", "value": seat}]})
+            await_value(self.office.client(1), f"seats/{seat}?view=stable", value.encode())
+
+        self.begin(1)
+        early, late = self.join("early"), self.join("late")
+        for seat in ("1A", "2A", "3A"):
+            sell(seat, "Anna")
+        await_value(early.own(), "seats/3A?view=stable", b"Anna")
+        early.stop()
+        self.office.succeed("delete", "--keyspace", "seats", "3A", "--wait", "25s")
+        sell("1A", "holder Bruno")
+        await_value(late.own(), "seats/1A?view=stable", b"holder Bruno")
+        version = late.own().ask("GET", "/v1/kv/seats/1A").headers["ETag"]
+        late.stop()
+        self.damage(b"holder")
+        resume = ("keyspaces", "resume", "seats")
+        early.succeed("join")
+        self.await_lists(1)
+        preview = self.office.succeed(*resume, "--dry-run")
+        self.assertIn("the copies of early may be outdated", preview.errors)
+        self.assertIn("has arrived from late", preview.errors)
+        late.succeed("join")
+        self.await_lists(2)
+        self.assertIn("--discard-lost", self.office.command(*resume).errors)
+        ran = self.office.succeed(*resume, "--yes")
+        self.assertRegex(ran.output, r"1A +put +late +holder Bruno\n1A +overruled +early +Anna\nlost values: 1,")
+        self.assertNotIn("copies of late", ran.errors)
+        for client in (self.office.client(1), early.own(), late.own()):
+            await_value(client, "seats/1A?view=stable", b"holder Bruno")
+            self.assertEqual(client.ask("GET", "/v1/kv/seats/1A").headers["ETag"], version)
+            self.expect(client.ask("GET", "/v1/kv/seats/3A"), 404)
+        edit = self.put(late.own(), "seats/1A", "Bruno, paid")
+        self.assertEqual(people.ask(late.own(), "GET", edit)["outcome"], "final")
+        self.office.succeed("verify")
+
+    def test_a_device_offers_values_and_rejections_if_the_lost_keys_have_no_names(self) -> None:
+        self.begin(1)
+        van = self.join("van")
+        self.office.stop()
+        rejected = self.put(van.own(), "seats/1A", "holder Bruno")
+        van.stop()
+        client = self.office.start().client(1)
+        seats = [f"{number:0450}" for number in range(40)]  # more than the member's list of names holds
+        for seat in ["1A", *seats]:
+            self.put(client, f"seats/{seat}", "Anna" if seat == "1A" else "holder Anna")
+        van.succeed("join")
+        await_value(van.own(), f"seats/{seats[-1]}?view=stable", b"holder Anna")
+        self.assertEqual(people.ask(van.own(), "GET", rejected)["outcome"], "rejected")
+        self.damage(b"holder")
+        self.assertIn("may have lost keys", self.office.command("verify").output)
+        van.stop()
+        van.succeed("join")
+        self.assertEqual(self.await_lists(1)["puts"], len(seats))
+        self.office.succeed("keyspaces", "resume", "seats", "--yes")
+        for seat in seats:
+            await_value(self.office.client(1), f"seats/{seat}?view=stable", b"holder Anna")
+        self.assertEqual(people.ask(self.office.client(1), "GET", rejected)["value"], "holder Bruno")
 
     def test_a_rebuilt_node_has_the_same_guest_port_and_an_older_one_keeps_its_own(self) -> None:
         nodes = daemons.Daemons(1).start()

@@ -90,6 +90,16 @@ static void warn_if_missing(const json_t *lost, const json_t *devices, const jso
     fputc('\n', stderr);
 }
 
+static void warn_if_behind(const json_t *lost, const json_t *devices)
+{
+    const json_t *behind = json_object_get(lost, "behind");
+    for (size_t i = 0; i < json_array_size(behind); i++) {
+        fputs("the copies of ", stderr);
+        output_printable(stderr, name_of(devices, slice_of_json(json_array_get(behind, i))));
+        fputs(" may be outdated, because it has missed some decisions\n", stderr);
+    }
+}
+
 static enum err show_lost(struct session *session, json_t **lost, struct errmsg *detail)
 {
     bool is_dry_run = options_have(&session->options, OPTION_DRY_RUN);
@@ -98,13 +108,15 @@ static enum err show_lost(struct session *session, json_t **lost, struct errmsg 
     // An older release lacks the route, and resuming reports a wrong keyspace itself.
     if (e != ERR_OK)
         return !is_dry_run && (e == ERR_NOT_FOUND || e == ERR_INVALID) ? ERR_OK : e;
-    if (json_is_true(json_object_get(*lost, "paused")))
+    if (json_is_true(json_object_get(*lost, "paused")) ||
+        json_is_true(json_object_get(*lost, "damaged")))
         e = device_list_fetch(&session->client, session->words[0], &devices, detail);
     if (!session->output.json &&
         (is_dry_run || json_array_size(json_object_get(*lost, "devices")) > 0))
         print_keys(session, *lost, devices);
     for (size_t i = 0; i < json_array_size(devices); i++)
         warn_if_missing(*lost, devices, json_array_get(devices, i));
+    warn_if_behind(*lost, devices);
     json_decref(devices);
     return e;
 }
@@ -169,7 +181,7 @@ static enum exit_code run(struct session *session, json_t **lost)
                 session,
                 errmsg_set(
                     &detail, ERR_ILLEGAL,
-                    "the keyspace stays paused, because devices list decisions that it lacks; "
+                    "the keyspace was not resumed, because devices list decisions that it lacks; "
                     "restore them with --yes, or give them up with --discard-lost"),
                 &detail);
         if (!session_confirm(session,

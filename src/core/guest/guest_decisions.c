@@ -25,15 +25,6 @@ static void add(struct decisions_comparison *comparison, const struct lost_decis
         comparison->visit(comparison->context, decision);
 }
 
-static struct lost_decision decision_of(const struct operation *operation)
-{
-    return (struct lost_decision){.kind = LOST_PUT,
-                                  .write = {operation->key, operation->version},
-                                  .dot = operation->dot,
-                                  .value = operation->value,
-                                  .expiry_ms = operation->expiry_ms};
-}
-
 // Returns whether the write has got its outcome back, usually from another device's list.
 static bool is_settled(const struct decisions_comparison *comparison, struct write_id write,
                        bool is_final)
@@ -53,7 +44,7 @@ static bool examine_former(void *context, const struct operation *operation,
                            enum operation_form form, uint64_t id_head)
 {
     struct decisions_comparison *comparison = context;
-    struct lost_decision decision = decision_of(operation);
+    struct lost_decision decision = lost_decision_of(operation);
     enum outcome_record record;
     (void)id_head;
     if (knowledge_has(&comparison->current->known, operation->dot) ||
@@ -112,7 +103,7 @@ static enum err examine_final(struct decisions_comparison *comparison, struct sl
                             !knowledge_has(&former->known, dot);
     if (final == NULL || !dot_equal(final->header.dot, dot))
         return ERR_OK;
-    comparison->put = decision_of(&final->header);
+    comparison->put = lost_decision_of(&final->header);
     comparison->put.is_settled = is_settled(comparison, comparison->put.write, true);
     if (version_is_expiry_marker(final))
         add(comparison, &comparison->put);
@@ -128,7 +119,7 @@ static bool examine_current(void *context, const struct operation *operation,
 {
     struct decisions_comparison *comparison = context;
     struct space *former = &comparison->former;
-    struct lost_decision decision = decision_of(operation);
+    struct lost_decision decision = lost_decision_of(operation);
     (void)id_head;
     if (form != OPERATION_PUT || operation->role != OPERATION_FINAL ||
         !knowledge_has(&former->known, operation->dot) ||
@@ -172,12 +163,7 @@ static void encode_decision_list(const struct decisions_comparison *comparison, 
     knowledge_subtract(&lost, &comparison->former.hidden);
     if (!comparison->has_gaps)
         guest_dots_of_person(&lost, 0, &seen);
-    buf_release(out);
-    buf_init(out, LOST_LIST_BYTES_MAX);
-    lost_list_encode(out, &seen, buf_slice(&comparison->entries));
-    if (out->overflown || comparison->entries.overflown)
-        buf_release(out);
-    lost_list_split(out);
+    (void)lost_list_make(out, &seen, &comparison->entries);
     knowledge_release(&seen);
     knowledge_release(&lost);
 }
@@ -196,8 +182,9 @@ enum err guest_decisions_find_lost(const struct store *store, struct guest_forme
         space_open(&comparison.former, former->space, &current->space.setting, &overlay, 0);
     if (error == ERR_OK) {
         error = compare_decisions(&comparison);
+        former->upload.space = current->space.id;
         if (error == ERR_OK && current->primary.keyspace->is_paused)
-            encode_decision_list(&comparison, &former->list);
+            encode_decision_list(&comparison, &former->upload.list);
         space_release(&comparison.former);
     }
     buf_release(&comparison.entries);

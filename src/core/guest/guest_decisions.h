@@ -9,7 +9,8 @@
 typedef void lost_decision_visit(void *context, const struct lost_decision *decision);
 
 // `store` was set aside, and has the replica `former`. `current` has been downloaded since. If that
-// keyspace is paused, this sets `former->list`, unless the list is too large. `visit` may be NULL.
+// keyspace is paused, this sets `former->upload.list`, unless the list is too large. `visit` may be
+// NULL.
 WARN_UNUSED enum err guest_decisions_find_lost(const struct store *store,
                                                struct guest_former *former, struct replica *current,
                                                lost_decision_visit *visit, void *context);

@@ -23,7 +23,7 @@ static void free_former(struct guest_former *former)
     knowledge_release(&former->known);
     history_release(&former->history);
     buf_release(&former->view);
-    buf_release(&former->list);
+    buf_release(&former->upload.list);
     free(former);
 }
 

@@ -5,6 +5,7 @@
 
 #include "core/gossip/history.h"
 #include "core/guest/guest_local.h"
+#include "core/guest/lost_list.h"
 
 // A current version or a tombstone.
 struct guest_former_version {
@@ -48,10 +49,7 @@ struct guest_former {
     uint64_t moved_token;      // they are durable with this store write
     bool awaits_resume;        // the successor was paused at its last synchronization
     bool is_ahead;             // it has decisions that its paused successor lacks
-    struct buf list;    // of lost decisions (lost_list.h), until a member has answered its upload
-    size_t list_offset; // of the piece that is uploaded next
-    bool is_list_answered;
-    bool is_list_accepted;
+    struct lost_upload upload; // of its lost decisions
     bool has_denied;
     bool is_finished; // nothing is due
     enum guest_former_report {

@@ -8,9 +8,10 @@
 #include "model/stamp.h"
 
 // Version 2 adds OFFER and the last field of WELCOME. Version 3 adds keyspaces, version 4
-// adds PART and LOST, and version 5 adds QUEUE.
+// adds PART and LOST, and version 5 adds QUEUE and DAMAGE.
 #define GUEST_PROTOCOL_VERSION 5u
 #define GUEST_PROTOCOL_VERSION_QUEUE 5u
+#define GUEST_PROTOCOL_VERSION_DAMAGE 5u
 #define GUEST_PROTOCOL_VERSION_PARTS 4u
 #define GUEST_PROTOCOL_VERSION_KEYSPACES 3u
 #define GUEST_PROTOCOL_VERSION_MIN 1u

@@ -324,23 +324,12 @@ bool guest_recovery_move_writes(struct guest_local *local)
     return is_pending;
 }
 
-struct guest_former *guest_recovery_find_list(const struct guest_local *local, uint64_t space)
+struct lost_upload *guest_recovery_find_list(const struct guest_local *local, uint64_t space)
 {
     struct guest_former *former = next_former(local->config.formers, NULL);
-    while (former != NULL && (former->successor != space || former->list.length == 0))
+    while (former != NULL && (former->successor != space || former->upload.list.length == 0))
         former = next_former(local->config.formers, former);
-    return former;
-}
-
-void guest_recovery_on_piece(struct guest_former *former, size_t end_offset, uint64_t outcome)
-{
-    if (outcome == GUEST_ACCEPTED && end_offset < former->list.length) {
-        former->list_offset = end_offset;
-        return;
-    }
-    buf_release(&former->list);
-    former->is_list_answered = true;
-    former->is_list_accepted |= outcome == GUEST_ACCEPTED;
+    return former != NULL ? &former->upload : NULL;
 }
 
 // --- all channels
@@ -442,9 +431,9 @@ static enum guest_former_report next_report(const struct guest_former *former)
 {
     if (former->report < GUEST_FORMER_COMPLETE)
         return former->has_denied ? GUEST_FORMER_PARTIAL : GUEST_FORMER_COMPLETE;
-    if (former->is_list_answered && former->report < GUEST_FORMER_LIST_ANSWERED)
+    if (former->upload.is_answered && former->report < GUEST_FORMER_LIST_ANSWERED)
         return GUEST_FORMER_LIST_ANSWERED;
-    bool is_needed = former->list.length > 0 || former->awaits_resume || former->must_repeat;
+    bool is_needed = former->upload.list.length > 0 || former->awaits_resume || former->must_repeat;
     return is_needed ? former->report : GUEST_FORMER_RECOVERED;
 }
 

@@ -27,10 +27,8 @@ struct guest_former *guest_recovery_ask(struct guest_local *local, uint64_t spac
 // Ends the pending offer with an enum guest_outcome. A lost reply counts as GUEST_REFUSED.
 void guest_recovery_on_reply(struct guest_former *former, uint64_t outcome);
 
-// Returns a former replica of `space` whose list of lost decisions awaits its upload, or NULL.
-struct guest_former *guest_recovery_find_list(const struct guest_local *local, uint64_t space);
-// Takes a member's final answer (enum guest_outcome) to the piece of the list that ends there.
-void guest_recovery_on_piece(struct guest_former *former, size_t end_offset, uint64_t outcome);
+// Returns a list of lost decisions of `space` that awaits its upload, or NULL.
+struct lost_upload *guest_recovery_find_list(const struct guest_local *local, uint64_t space);
 
 // Returns whether the guest still has something to offer for a downloaded channel.
 bool guest_recovery_is_pending(const struct guest_local *local);

@@ -14,6 +14,7 @@
 #include "core/guest/guest_repair.h"
 #include "core/guest/guest_keyspaces.h"
 #include "core/guest/lost_store.h"
+#include "core/space/space_damage.h"
 
 #include <stdlib.h>
 
@@ -548,6 +549,19 @@ static bool on_lost(struct guest_local *local, uint64_t device, const struct gue
     return true;
 }
 
+static bool on_damage_request(const struct guest_access *access,
+                              const struct guest_message_damage *request, struct buf *reply)
+{
+    uint64_t id = lost_store_damage(access->replica);
+    if (id == 0 || id == request->id || access->grant.role < CHANNEL_ROLE_WRITE)
+        return done(GUEST_ACCEPTED, reply);
+    const struct guest_message message = {
+        .kind = GUEST_DAMAGE,
+        .damage = {request->space, id, space_damage_keys(&access->replica->space)}};
+    guest_message_encode(reply, &message);
+    return true;
+}
+
 // Sets `*out` to the replica ID that a request names. Returns false if the message is not a request
 // about one replica.
 static bool space_of(const struct guest_message *request, uint64_t *out)
@@ -567,6 +581,9 @@ static bool space_of(const struct guest_message *request, uint64_t *out)
         return true;
     case GUEST_QUEUE:
         *out = request->queue.space;
+        return true;
+    case GUEST_DAMAGE:
+        *out = request->damage.space;
         return true;
     case GUEST_OFFER:
         *out = request->offer.space;
@@ -613,11 +630,15 @@ bool guest_server_answer(struct guest_server *server, struct guest_local *local,
         return done(guest_backlogs_append(&server->backlogs, local, &client->identity, &access,
                                           request->queue.operations),
                     reply);
-    struct space *space = &access.replica->space;
-    if (!guest_local_is_member(local) || space->damaged)
+    if (!guest_local_is_member(local))
         return done(GUEST_REFUSED, reply);
+    if (request->kind == GUEST_DAMAGE)
+        return on_damage_request(&access, &request->damage, reply);
     if (request->kind == GUEST_LOST)
         return on_lost(local, client->identity.device, &access, &request->lost, reply);
+    struct space *space = &access.replica->space;
+    if (space->damaged)
+        return done(GUEST_REFUSED, reply);
     if (request->kind == GUEST_OFFER)
         return done(guest_offer_take(local, &access, &request->offer), reply);
     if (request->kind == GUEST_COMPARE)

@@ -155,6 +155,7 @@ static bool end_pull(struct guest_sync *sync, struct guest_local *local,
     if (cursor_finish(&live) != ERR_OK || cursor_finish(&known) != ERR_OK ||
         !note_backlog(sync, batch->covered))
         return false;
+    sync->has_seen_damage |= batch->is_damaged;
     sync->has_news |= !knowledge_contains(&sync->have.known, &sync->known);
     if (server->is_member)
         guest_parts_discard(&local->parts, download_key(sync));

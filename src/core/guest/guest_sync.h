@@ -72,6 +72,7 @@ struct guest_sync {
     struct guest_transfer transfer; // set by each reply that continues one
     struct guest_progress uploaded_early;
     bool is_uploading_early;  // the last request was such an upload
+    bool has_seen_damage;     // of the server's replica
     bool has_news;            // the server had operations that the last PULL did not list
     bool has_uploaded;        // the server has accepted a push, so `live` is out of date
     uint64_t pushed_revision; // the replica's revision when the last push was collected

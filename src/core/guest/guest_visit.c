@@ -7,7 +7,7 @@
 #include "core/guest/guest_intake.h"
 #include "core/guest/guest_keyspaces.h"
 #include "core/guest/guest_recovery.h"
-#include "core/guest/lost_list.h"
+#include "core/guest/lost_copy.h"
 
 #include <stdlib.h>
 
@@ -30,6 +30,7 @@ static void end_offer(struct guest_visit *visit, uint64_t outcome)
 void guest_visit_release(struct guest_visit *visit)
 {
     end_offer(visit, GUEST_REFUSED);
+    buf_release(&visit->copy.list);
     for (uint32_t i = 0; i < visit->space_count; i++)
         guest_sync_free(visit->spaces[i].sync);
     free(visit->spaces);
@@ -139,17 +140,35 @@ static bool ask_offer(struct guest_visit *visit, struct guest_local *local, stru
     return visit->offered != NULL;
 }
 
+// The device uploads one copy at a time (rule R51).
+static bool ask_damage(struct guest_visit *visit, struct buf *request)
+{
+    if (visit->version < GUEST_PROTOCOL_VERSION_DAMAGE || visit->copy.list.length > 0)
+        return false;
+    for (uint32_t i = 0; i < visit->space_count; i++) {
+        struct guest_shared_space *shared = &visit->spaces[i];
+        const struct guest_message message = {
+            .kind = GUEST_DAMAGE, .damage = {.space = shared->id, .id = shared->listed_damage}};
+        if (!shared->has_seen_damage)
+            continue;
+        shared->has_seen_damage = false;
+        guest_message_encode(request, &message);
+        return true;
+    }
+    return false;
+}
+
 static bool ask_lost(struct guest_visit *visit, struct guest_local *local, struct buf *request)
 {
-    struct guest_former *former = NULL;
-    for (uint32_t i = 0; i < visit->space_count && former == NULL; i++)
-        former = guest_recovery_find_list(local, visit->spaces[i].id);
-    if (former == NULL || !visit->has_parts || local->effects->now_us < visit->offer_us)
+    struct lost_upload *upload = visit->copy.list.length > 0 ? &visit->copy : NULL;
+    for (uint32_t i = 0; i < visit->space_count && upload == NULL; i++)
+        upload = guest_recovery_find_list(local, visit->spaces[i].id);
+    if (upload == NULL || !visit->has_parts || local->effects->now_us < visit->offer_us)
         return false;
-    struct slice list = lost_list_piece_at(buf_slice(&former->list), former->list_offset);
-    if (former != visit->listed || former->list_offset != visit->list_offset) {
-        visit->listed = former;
-        visit->list_offset = former->list_offset;
+    struct slice list = lost_list_piece_at(buf_slice(&upload->list), upload->offset);
+    if (upload != visit->listed || upload->offset != visit->list_offset) {
+        visit->listed = upload;
+        visit->list_offset = upload->offset;
         visit->list_id = hash64(list, 0) >> 1 | 1;
         visit->list_piece_bytes = list.length;
         visit->list_held_bytes = 0;
@@ -158,7 +177,8 @@ static bool ask_lost(struct guest_visit *visit, struct guest_local *local, struc
     size_t budget = guest_pace_budget(&visit->pace, local->effects->now_us).upload_bytes;
     const struct guest_message message = {
         .kind = GUEST_LOST,
-        .lost = {.space = former->successor,
+        .lost = {.space = upload->space,
+                 .damage = upload->damage,
                  .id = visit->list_id,
                  .total = list.length,
                  .offset = visit->list_held_bytes,
@@ -202,6 +222,7 @@ static void end_sync(struct guest_visit *visit, const struct replica *replica)
     shared->synced_revision = shared->begun_revision;
     shared->synced_local_revision = sync->pushed_revision;
     shared->outcome = outcome;
+    shared->has_seen_damage = sync->has_seen_damage;
     guest_sync_free(shared->sync);
     shared->sync = NULL;
 }
@@ -275,7 +296,7 @@ static bool ask(struct guest_visit *visit, struct guest_local *local, struct buf
     if (ask_sync(visit, local, request))
         return true;
     // A list gets a turn between the synchronizations of a busy keyspace.
-    if (visit->may_list && ask_lost(visit, local, request))
+    if (visit->may_list && (ask_damage(visit, request) || ask_lost(visit, local, request)))
         return true;
     if (visit->needs_greeting) {
         ask_hello(visit, local, request);
@@ -288,8 +309,8 @@ static bool ask(struct guest_visit *visit, struct guest_local *local, struct buf
             return true;
     }
     return is_with_member(visit) &&
-           (ask_lost(visit, local, request) || ask_offer(visit, local, request) ||
-            ask_rename(visit, local, request));
+           (ask_damage(visit, request) || ask_lost(visit, local, request) ||
+            ask_offer(visit, local, request) || ask_rename(visit, local, request));
 }
 
 bool guest_visit_next(struct guest_visit *visit, struct guest_local *local, struct buf *request)
@@ -449,16 +470,30 @@ static void on_offered(struct guest_visit *visit, const struct guest_local *loca
 static bool on_listed(struct guest_visit *visit, const struct guest_local *local,
                       const struct guest_message *reply)
 {
-    struct guest_former *former = visit->listed;
     bool has_advanced = reply->kind == GUEST_HELD && reply->held.bytes > visit->list_held_bytes &&
                         reply->held.bytes < visit->list_piece_bytes;
     bool is_answered = reply->kind == GUEST_DONE && reply->done.outcome != GUEST_REFUSED;
     visit->list_held_bytes = has_advanced ? reply->held.bytes : 0;
     on_offered(visit, local, has_advanced || is_answered ? GUEST_ACCEPTED : GUEST_REFUSED);
     if (is_answered)
-        guest_recovery_on_piece(former, visit->list_offset + visit->list_piece_bytes,
-                                reply->done.outcome);
+        lost_upload_on_piece(visit->listed, visit->list_offset + visit->list_piece_bytes,
+                             reply->done.outcome == GUEST_ACCEPTED);
     return reply->kind == GUEST_HELD || reply->kind == GUEST_DONE;
+}
+
+// If the list cannot be made, the operator is told that none has arrived from this device.
+static bool on_damage(struct guest_visit *visit, struct guest_local *local,
+                      const struct guest_message_damage *damage)
+{
+    struct replica *replica = guest_access_of(local, &visit->server, damage->space).replica;
+    if (replica == NULL || !replica->space.setting.is_first_wins || damage->id == 0)
+        return false;
+    for (uint32_t i = 0; i < visit->space_count; i++)
+        if (visit->spaces[i].id == damage->space)
+            visit->spaces[i].listed_damage = damage->id;
+    visit->copy = (struct lost_upload){.space = damage->space, .damage = damage->id};
+    visit->listed = NULL;
+    return lost_copy_list(&replica->space, damage->keys, &visit->copy.list) != ERR_INVALID;
 }
 
 // Handles a member's reply to a request to change the user's display name. The locally saved name
@@ -520,6 +555,8 @@ bool guest_visit_on_message(struct guest_visit *visit, struct guest_local *local
         return message->kind == GUEST_WELCOME && on_welcome(visit, local, &message->welcome);
     if (asked == GUEST_LOST)
         return on_listed(visit, local, message);
+    if (asked == GUEST_DAMAGE && message->kind == GUEST_DAMAGE)
+        return on_damage(visit, local, &message->damage);
     if (asked == GUEST_INQUIRE && message->kind == GUEST_DONE)
         on_inquired(visit, local, message->done.outcome);
     if (asked == GUEST_RENAME && message->kind == GUEST_DONE)
@@ -527,7 +564,7 @@ bool guest_visit_on_message(struct guest_visit *visit, struct guest_local *local
     if (asked == GUEST_OFFER && message->kind == GUEST_DONE)
         on_offered(visit, local, message->done.outcome);
     if (asked == GUEST_INTRODUCE || asked == GUEST_OFFER || asked == GUEST_INQUIRE ||
-        asked == GUEST_RENAME)
+        asked == GUEST_RENAME || asked == GUEST_DAMAGE)
         return message->kind == GUEST_DONE;
     return on_sync_reply(visit, local, message);
 }

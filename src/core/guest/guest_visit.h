@@ -25,6 +25,8 @@ struct guest_shared_space {
     uint64_t synced_access_revision; // of the channel's access records when that sync began
     enum guest_outcome outcome;      // the result of the last sync
     bool is_equal;                   // that sync left both replicas with the same versions
+    bool has_seen_damage;            // that sync found the server damaged, so a DAMAGE is due
+    uint64_t listed_damage;          // the ID of the last one for which this guest has made a list
 };
 
 struct guest_visit {
@@ -41,8 +43,9 @@ struct guest_visit {
     struct guest_former *offered; // borrowed; the source of the pending OFFER, or NULL
     uint64_t offer_us; // no OFFER is sent before this time, at which the caller must ask again
     uint64_t offer_delay_us;
-    struct guest_former *listed; // borrowed; the source of the last LOST, which waits like an OFFER
-    size_t list_offset;          // of the piece that it belongs to
+    struct lost_upload copy;    // of the keys that the damaged server has lost
+    struct lost_upload *listed; // borrowed; the source of the last LOST, which waits like an OFFER
+    size_t list_offset;         // of the piece that it belongs to
     size_t list_piece_bytes;
     uint64_t list_id;
     uint64_t list_held_bytes;

@@ -11,6 +11,15 @@ enum {
     PIECE_DATA_BYTES = LOST_PIECE_BYTES_MAX - PIECE_HEADER_BYTES
 };
 
+struct lost_decision lost_decision_of(const struct operation *operation)
+{
+    return (struct lost_decision){.kind = LOST_PUT,
+                                  .write = {operation->key, operation->version},
+                                  .dot = operation->dot,
+                                  .value = operation->value,
+                                  .expiry_ms = operation->expiry_ms};
+}
+
 void lost_list_append_entry(struct buf *entries, const struct lost_decision *decision)
 {
     bool is_removal = decision->kind == LOST_DELETE || decision->kind == LOST_REPLACED;
@@ -133,6 +142,19 @@ void lost_list_split(struct buf *list)
     *list = pieces;
 }
 
+bool lost_list_make(struct buf *out, const struct knowledge *seen, const struct buf *entries)
+{
+    buf_release(out);
+    buf_init(out, LOST_LIST_BYTES_MAX);
+    lost_list_encode(out, seen, buf_slice(entries));
+    bool fits = !out->overflown && !entries->overflown;
+    if (fits)
+        lost_list_split(out);
+    else
+        buf_release(out);
+    return fits;
+}
+
 struct slice lost_list_piece_at(struct slice pieces, size_t offset)
 {
     CHECK(offset < pieces.length);
@@ -152,4 +174,15 @@ bool lost_list_decode_piece(struct slice bytes, struct lost_piece *out)
     return has_header && !in.failed && out->list_bytes <= LOST_LIST_BYTES_MAX &&
            out->offset < out->list_bytes && out->offset % PIECE_DATA_BYTES == 0 &&
            out->bytes.length == piece_data_bytes(out->list_bytes, out->offset);
+}
+
+void lost_upload_on_piece(struct lost_upload *upload, size_t end_offset, bool is_accepted)
+{
+    if (is_accepted && end_offset < upload->list.length) {
+        upload->offset = end_offset;
+        return;
+    }
+    buf_release(&upload->list);
+    upload->is_answered = true;
+    upload->is_accepted |= is_accepted;
 }

@@ -32,6 +32,9 @@ struct lost_decision {
     uint64_t expiry_ms;
 };
 
+// Returns a LOST_PUT that borrows from the operation.
+struct lost_decision lost_decision_of(const struct operation *operation);
+
 void lost_list_append_entry(struct buf *entries, const struct lost_decision *decision);
 // Appends a list with these entries, which may be in any order.
 void lost_list_encode(struct buf *out, const struct knowledge *seen, struct slice entries);
@@ -55,9 +58,25 @@ struct lost_piece {
 
 // Replaces a list with the concatenation of its pieces.
 void lost_list_split(struct buf *list);
-// Returns the piece that starts at `offset` in such a concatenation.
+// Replaces `out` with the pieces of a new list. Returns false, and empties `out`, if it is too
+// long.
+bool lost_list_make(struct buf *out, const struct knowledge *seen, const struct buf *entries);
+// Returns the piece that starts at `offset` in a concatenation of pieces.
 struct slice lost_list_piece_at(struct slice pieces, size_t offset);
 // Accepts any bytes. Returns false unless they are a piece with a header.
 bool lost_list_decode_piece(struct slice bytes, struct lost_piece *out);
+
+// A list on its way to a member.
+struct lost_upload {
+    uint64_t space;
+    uint64_t damage; // that the list is for (lost_store.h), or 0 after a restore
+    struct buf list; // its pieces, until a member has answered
+    size_t offset;   // of the piece that is uploaded next
+    bool is_answered;
+    bool is_accepted;
+};
+
+// Takes a member's final answer to the piece that ends at `end_offset`.
+void lost_upload_on_piece(struct lost_upload *upload, size_t end_offset, bool is_accepted);
 
 #endif

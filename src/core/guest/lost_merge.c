@@ -2,8 +2,10 @@
 
 #include "base/check.h"
 #include "core/causal/origin_range.h"
+#include "core/guest/guest_dots.h"
 #include "core/guest/lost_store.h"
 #include "core/space/forecast.h"
+#include "core/space/space_damage.h"
 #include "core/space/space_load.h"
 
 #include <stdlib.h>
@@ -16,7 +18,10 @@ static void advance(struct lost_source *source)
 enum err lost_merge_open(struct lost_merge *merge, const struct gossip *gossip,
                          const struct replica *replica)
 {
-    *merge = (struct lost_merge){.count = 0};
+    struct knowledge decisions = {0};
+    *merge = (struct lost_merge){.damage = lost_store_damage(replica)};
+    if (merge->damage != 0)
+        guest_dots_of_person(&replica->space.stable, 0, &decisions);
     buf_init(&merge->lists, LOST_MERGE_BYTES_MAX);
     enum err error = lost_store_load(gossip, replica, &merge->lists);
     for (struct cursor in = cursor_of(buf_slice(&merge->lists));
@@ -28,10 +33,12 @@ enum err lost_merge_open(struct lost_merge *merge, const struct gossip *gossip,
             control_access_of_device(keyspace_grant_control(gossip, replica), source->device)
                 .number;
         source->rest = lost_list_open(cursor_counted(&in), &source->seen);
+        source->is_behind = !knowledge_contains(&source->seen, &decisions);
         advance(source);
         // The member that stored the list has validated it.
         error = source->rest.failed ? ERR_VERSION : ERR_OK;
     }
+    knowledge_release(&decisions);
     return error;
 }
 
@@ -94,7 +101,9 @@ static const struct lost_source *choose_put(const struct lost_merge *merge,
     for (uint32_t i = 0; i < merge->count; i++) {
         const struct lost_source *source = &merge->sources[i];
         const struct lost_decision *claim = &source->claim;
-        if (claims_put(source) && !knowledge_has(&space->known, claim->dot) &&
+        // Damage leaves the dots of the lost operations in K.
+        bool is_lost = merge->damage != 0 || !knowledge_has(&space->known, claim->dot);
+        if (claims_put(source) && is_lost &&
             (chosen == NULL ||
              stamp_compare(claim->write.version, chosen->claim.write.version) > 0) &&
             find_later(merge, claim->dot, claim->write.version) == NULL)
@@ -143,6 +152,10 @@ static bool is_rejected(struct space *space, struct write_id write)
 // A final value that no device had seen stays.
 static enum err merge_value(struct lost_merge *merge, struct space *space, struct lost_step *out)
 {
+    if (merge->damage != 0 && !space_damage_affects(space, merge->key)) {
+        (void)take_values(merge, (struct stamp){0});
+        return ERR_OK;
+    }
     enum err error = space_load(space, merge->key, &space->versions);
     const struct version *final = forecast_newest_final(&space->versions);
     struct stamp result = final != NULL ? final->header.version : (struct stamp){0};
@@ -174,6 +187,13 @@ static enum err check_absent(struct space *space, enum outcome_record record, st
     return error == ERR_OK && space->versions.count > 0 ? ERR_EXISTS : error;
 }
 
+static bool is_record_damaged(struct space *space, const struct lost_decision *record)
+{
+    uint8_t room[KEY_BYTES_MAX];
+    enum outcome_record kind = record->kind == LOST_REJECTION ? RECORD_REJECTED : RECORD_OUTCOME;
+    return space_damage_affects(space, outcome_key(kind, record->write, room));
+}
+
 static enum err merge_record(struct lost_merge *merge, struct space *space, struct lost_step *out)
 {
     const struct lost_decision *record = &out->decision;
@@ -186,7 +206,9 @@ static enum err merge_record(struct lost_merge *merge, struct space *space, stru
     }
     bool is_dismissed = record->kind == LOST_REJECTION &&
                         find_later(merge, record->dot, record->write.version) != NULL;
-    if (is_dismissed || knowledge_has(&space->known, record->dot))
+    if (merge->damage != 0 && !is_dismissed && is_record_damaged(space, record))
+        out->action = LOST_PUT_RECORD;
+    if (merge->damage != 0 || is_dismissed || knowledge_has(&space->known, record->dot))
         return ERR_OK;
     enum err error = check_absent(space, RECORD_OUTCOME, record->write);
     if (error == ERR_OK && record->kind == LOST_REJECTION)

@@ -4,6 +4,9 @@
 // not list it has also seen a later one, so no clock is needed. Each step visits every list once,
 // and once more for each listed value that differs from the chosen one.
 //
+// The lists of a damaged replica have the devices' copies of its lost keys (rule R51). They change
+// no other key.
+//
 // This module writes nothing. A result that has been applied does not appear again.
 #ifndef BRUSIO_CORE_GUEST_LOST_MERGE_H
 #define BRUSIO_CORE_GUEST_LOST_MERGE_H
@@ -17,6 +20,7 @@ struct lost_source {
     uint64_t device;
     uint32_t person;
     struct knowledge seen;
+    bool is_behind; // it lacks a stable decision of the damaged replica
     struct cursor rest;
     bool has_next;
     struct lost_decision next;
@@ -30,6 +34,7 @@ struct lost_merge {
     struct buf lists;
     struct lost_source *sources; // owned
     uint32_t count;
+    uint64_t damage;  // that the lists are for (lost_store.h), or 0
     struct slice key; // of the last step
 };
 

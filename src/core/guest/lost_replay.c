@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/gossip/pace.h"
+#include "core/guest/lost_store.h"
 #include "core/space/forecast.h"
 #include "core/space/space_load.h"
 
@@ -144,9 +145,11 @@ void lost_replay_step(void *context, const struct node_parts *parts)
 {
     struct lost_replay *replay = context;
     struct replica *replica = replica_find(&parts->peering->gossip, replay->space);
-    if (replica == NULL || !replica->primary.keyspace->is_paused)
+    uint64_t damage = replica != NULL ? lost_store_damage(replica) : 0;
+    if (replica == NULL || damage != replay->merge.damage ||
+        (damage == 0 && !replica->primary.keyspace->is_paused))
         replay->status = ERR_ILLEGAL;
-    else if (replica->space.damaged)
+    else if (replica->space.damaged && damage == 0)
         replay->status = ERR_UNAVAILABLE;
     else if (!lease_is_held(&parts->agreement->lease))
         replay->status = ERR_BUSY;

@@ -1,7 +1,9 @@
 #include "core/guest/lost_store.h"
 
 #include "base/hash.h"
+#include "core/gossip/upkeep.h"
 #include "core/guest/lost_list.h"
+#include "core/space/space_damage.h"
 
 // A list that has several pieces has this in place of its number.
 enum { NUMBER_OF_PIECES = 0xff };
@@ -14,7 +16,17 @@ struct list_name {
     // With NUMBER_OF_PIECES:
     uint64_t list_hash;
     uint32_t offset;
+    uint64_t damage; // omitted if it is 0
 };
+
+uint64_t lost_store_damage(const struct replica *replica)
+{
+    const struct space *space = &replica->space;
+    if (!space->setting.is_first_wins || !upkeep_has_loss(replica) ||
+        replica->primary.keyspace->is_paused)
+        return 0;
+    return hash64(space_damage_keys(space), space->id) >> 1 | 1;
+}
 
 // The keys have the kind CONTROL_NONE, so readers of access records ignore them.
 static struct buf prefix_of(const struct space *catalog)
@@ -36,6 +48,8 @@ static struct buf key_of(const struct space *catalog, struct list_name name)
         buf_append_u64_be(&key, name.list_hash);
         buf_append_u32_be(&key, name.offset);
     }
+    if (name.damage != 0)
+        buf_append_u64_be(&key, name.damage);
     return key;
 }
 
@@ -52,6 +66,8 @@ static struct list_name name_of(struct slice key)
         name.list_hash = cursor_u64_be(&in);
         name.offset = cursor_u32_be(&in);
     }
+    if (cursor_left(&in) > 0)
+        name.damage = cursor_u64_be(&in);
     return name;
 }
 
@@ -128,7 +144,7 @@ static enum guest_outcome store_list(struct guest_local *local, struct replica *
 static bool is_of_device(struct list_name name, struct list_name other)
 {
     return name.keyspace == other.keyspace && name.log_epoch == other.log_epoch &&
-           name.device == other.device;
+           name.device == other.device && name.damage == other.damage;
 }
 
 static enum guest_outcome store_piece(struct guest_local *local, struct replica *catalog,
@@ -176,7 +192,11 @@ struct guest_message lost_store_take(struct guest_local *local, uint64_t device,
     const struct optimistic_keyspace *keyspace = access->replica->primary.keyspace;
     struct guest_message reply = {.kind = GUEST_DONE, .done = {GUEST_DENIED}};
     struct buf list;
-    if (!keyspace->is_paused || access->grant.role < CHANNEL_ROLE_WRITE ||
+    uint64_t damage = lost_store_damage(access->replica);
+    if (access->replica->space.damaged && damage == 0)
+        return (struct guest_message){.kind = GUEST_DONE, .done = {GUEST_REFUSED}};
+    bool is_wanted = request->damage == damage && (keyspace->is_paused || damage != 0);
+    if (!is_wanted || access->grant.role < CHANNEL_ROLE_WRITE ||
         request->total > LOST_PIECE_BYTES_MAX)
         return reply;
     // The ID of the control channel keeps these parts apart from those of a large write.
@@ -187,8 +207,10 @@ struct guest_message lost_store_take(struct guest_local *local, uint64_t device,
     uint64_t held_bytes = guest_parts_add(&local->parts, device, &part, local->effects->now_us);
     if (!guest_parts_take(&local->parts, key, request->id, &list))
         return (struct guest_message){.kind = GUEST_HELD, .held = {held_bytes}};
-    const struct list_name name = {
-        .keyspace = keyspace->id, .log_epoch = keyspace->log_epoch, .device = device};
+    const struct list_name name = {.keyspace = keyspace->id,
+                                   .log_epoch = keyspace->log_epoch,
+                                   .device = device,
+                                   .damage = damage};
     reply.done.outcome = store_upload(local, name, buf_slice(&list));
     buf_release(&list);
     return reply;
@@ -196,9 +218,14 @@ struct guest_message lost_store_take(struct guest_local *local, uint64_t device,
 
 // --- reading and deleting
 
-static bool is_obsolete(const struct cluster_map *map, struct list_name name)
+static bool is_obsolete(const struct guest_local *local, struct list_name name)
 {
+    const struct cluster_map *map = &local->node.agreement->map;
     const struct optimistic_keyspace *keyspace = cluster_map_optimistic(map, name.keyspace);
+    const struct replica *replica =
+        replica_find_named(local->gossip, name.keyspace, slice_of(NULL, 0));
+    if (name.damage != 0 && replica != NULL && !replica->space.damaged)
+        return true;
     return keyspace != NULL ? name.log_epoch < keyspace->log_epoch
                             : name.keyspace < map->next_keyspace_id;
 }
@@ -218,7 +245,7 @@ void lost_store_sweep(struct guest_local *local)
     enum err error = list_keys(&catalog->space, &keys);
     for (struct cursor in = cursor_of(buf_slice(&keys));
          error == ERR_OK && list_entry_next(&in, &entry);)
-        if (is_obsolete(map, name_of(entry.key)))
+        if (is_obsolete(local, name_of(entry.key)))
             error = write_list(local, catalog, entry.key, slice_of(NULL, 0));
     buf_release(&keys);
 }
@@ -283,13 +310,15 @@ enum err lost_store_load(const struct gossip *gossip, const struct replica *repl
     const struct optimistic_keyspace *keyspace = replica->primary.keyspace;
     struct list_entry entry;
     struct buf keys;
-    if (catalog == NULL || !keyspace->is_paused)
+    uint64_t damage = lost_store_damage(replica);
+    if (catalog == NULL || (!keyspace->is_paused && damage == 0))
         return ERR_OK;
     enum err error = list_keys(&catalog->space, &keys);
     for (struct cursor in = cursor_of(buf_slice(&keys));
          error == ERR_OK && list_entry_next(&in, &entry);) {
         struct list_name name = name_of(entry.key);
         if (name.keyspace != keyspace->id || name.log_epoch != keyspace->log_epoch ||
+            name.damage != damage ||
             control_access_of_device(control, name.device).role < CHANNEL_ROLE_WRITE)
             continue;
         if (name.number != NUMBER_OF_PIECES)

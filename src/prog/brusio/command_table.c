@@ -399,7 +399,8 @@ static const struct command keyspaces[] = {
                "every peer with the cluster first, over the network or with a bundle.\n"
                "Invited devices upload lists of the decisions that a restore has lost. This\n"
                "command shows them, and restores them if you confirm it or pass --yes.\n"
-               "On a single node, it also gives up the damaged keys that `verify` lists.",
+               "On a single node, devices offer their copies of damaged first-wins keys in the\n"
+               "same way. The command gives up all other damaged keys that `verify` lists.",
      .examples = "brusio keyspaces resume seats --dry-run\n"
                  "brusio keyspaces resume seats",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_DRY_RUN) |

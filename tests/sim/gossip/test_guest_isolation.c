@@ -48,6 +48,7 @@ static const struct row {
     [GUEST_OFFER] = {{GUEST_DONE, GUEST_DONE}, true},
     [GUEST_LOST] = {{GUEST_DONE, GUEST_DONE}, true},
     [GUEST_QUEUE] = {{GUEST_DONE, GUEST_DONE}, true},
+    [GUEST_DAMAGE] = {{GUEST_DONE, GUEST_DONE}, true},
     [GUEST_PART] = {{GUEST_HELD, GUEST_DONE}, true},
     [GUEST_RENAME] = {{CLOSED, CLOSED}, false}, // a member's daemon answers it; see test_guests.py
     [GUEST_MODERATE] = {{CLOSED, CLOSED}, false}, // likewise
@@ -82,9 +83,11 @@ static struct guest_message message_of(unsigned kind, uint64_t space, struct sli
     else if (kind == GUEST_PART)
         message.part = (struct guest_message_part){space, 1, operations.length, 0, operations};
     else if (kind == GUEST_LOST)
-        message.lost = (struct guest_message_lost){space, 1, operations.length, 0, operations};
+        message.lost = (struct guest_message_lost){space, 1, operations.length, 0, operations, 0};
     else if (kind == GUEST_QUEUE)
         message.queue = (struct guest_message_queue){space, operations};
+    else if (kind == GUEST_DAMAGE)
+        message.damage.space = space;
     else if (kind == GUEST_COMPARE)
         message.compare.space = space;
     else if (kind == GUEST_LIST)

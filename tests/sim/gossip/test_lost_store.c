@@ -52,8 +52,8 @@ static uint64_t send_piece(struct slice piece)
     struct guest_probe probe;
     const struct guest_message request = {
         .kind = GUEST_LOST,
-        .lost = {device_oracle_space(world->machines, DEVICE_SEATS)->id, 1, piece.length, 0,
-                 piece}};
+        .lost = {device_oracle_space(world->machines, DEVICE_SEATS)->id, 1, piece.length, 0, piece,
+                 0}};
     guest_probe_open(&probe, world, &device->guest_config.self, world->machines);
     assert_true(guest_probe_ask(&probe, &request, &reply));
     guest_probe_close(&probe);

@@ -133,6 +133,23 @@ static void add_step(struct work *work, const struct lost_step *step)
         work->omitted++;
 }
 
+// A device can have several lists, of which the newest decides.
+static void append_devices_behind(struct buf *out, const struct lost_merge *merge)
+{
+    const char *separator = "";
+    for (uint32_t i = 0; i < merge->count; i++) {
+        uint64_t device = merge->sources[i].device;
+        bool is_reported = merge->sources[i].is_behind;
+        for (uint32_t j = 0; j < merge->count; j++)
+            if (merge->sources[j].device == device && (j < i || !merge->sources[j].is_behind))
+                is_reported = false;
+        if (!is_reported)
+            continue;
+        buf_append_format(out, "%s\"%016" PRIx64 "\"", separator, device);
+        separator = ",";
+    }
+}
+
 static void answer_preview(struct exchange *exchange, const struct work *work, bool is_paused)
 {
     const struct lost_merge *merge = &work->replay.merge;
@@ -142,6 +159,8 @@ static void answer_preview(struct exchange *exchange, const struct work *work, b
         is_paused ? "true" : "false", work->digest);
     for (uint32_t i = 0; i < merge->count; i++)
         buf_append_format(out, "%s\"%016" PRIx64 "\"", i > 0 ? "," : "", merge->sources[i].device);
+    buf_append_format(out, "],\"damaged\":%s,\"behind\":[", merge->damage != 0 ? "true" : "false");
+    append_devices_behind(out, merge);
     buf_append_format(out,
                       "],\"puts\":%" PRIu64 ",\"deletes\":%" PRIu64 ",\"outcomes\":%" PRIu64
                       ",\"disputed\":%" PRIu64 ",\"omitted\":%" PRIu64 ",\"keys\":[",
