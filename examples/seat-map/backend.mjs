@@ -19,6 +19,14 @@ const TYPES = { ".html": "text/html", ".css": "text/css", ".mjs": "text/javascri
 /** @typedef {{status: number, type?: string, body: string | Buffer}} Reply */
 
 /**
+ * The phone shows only this field, so that it can tell the backend's messages from a proxy's page.
+ * @param {number} status
+ * @param {string} problem
+ * @returns {Reply}
+ */
+const failure = (status, problem) => ({ status, type: "application/json", body: JSON.stringify({ problem }) });
+
+/**
  * Throws if the request is malformed.
  * @param {Incoming} request
  * @returns {Promise<SyncRequest>}
@@ -51,7 +59,7 @@ async function route(bookings, request) {
     if (request.method !== "POST" || path !== "/sync") return { status: 404, body: "There is no such page." };
     return parse(request).then(
         async (sync) => ({ status: 200, type: "application/json", body: JSON.stringify(await bookings.sync(sync)) }),
-        (error) => ({ status: 400, body: `The request is malformed: ${error.message}.` }),
+        (error) => failure(400, `The request is malformed: ${error.message}.`),
     );
 }
 
@@ -63,7 +71,7 @@ export async function serve({ port, urls, token }) {
     const bookings = new Bookings(urls, token);
     const server = createServer(async (request, response) => {
         /** @type {Reply} */
-        const reply = await route(bookings, request).catch((error) => ({ status: 503, body: error.message }));
+        const reply = await route(bookings, request).catch((error) => failure(503, error.message));
         response.writeHead(reply.status, { "Content-Type": `${reply.type ?? "text/plain"}; charset=utf-8` });
         response.end(reply.body);
     });

@@ -3,13 +3,16 @@
 // Each edit is one transaction, which also creates the edit's receipt. Only one value of that key can become final, so
 // an edit has one outcome, however often and through whichever node it is sent.
 
-import { NAME_LENGTH_MAX, refusalOf, SEATS, seatsOf } from "./public/rules.mjs";
+import { NAME_LENGTH_MAX, refusalOf, SEATS, seatsOf, startingAt } from "./public/rules.mjs";
 
 const KEYSPACE = "seats";
 const TIMEOUT_MS = 15_000;
 
 /** @param {unknown} text */
 export const isId = (text) => typeof text === "string" && /^[0-9a-f-]{36}$/.test(text);
+
+/** @param {string} seat */
+const keyOf = (seat) => `seat/${seat}`;
 
 /**
  * Returns why the edit can never be applied, or undefined if it is valid.
@@ -73,19 +76,30 @@ export class Bookings {
      * The write depends on every key that was read, even if it only records a refusal. If the node's copy was stale,
      * the primary therefore rejects the write. The phone then finds no receipt, and sends the edit again.
      * @param {string} phone
-     * @param {SentEdit} edit
+     * @param {SentEdit} sent
      */
-    async #submit(phone, edit) {
-        const [receipt, ...earlier] = [edit.id, ...edit.after].map((id) => `receipt/${phone}/${id}`);
-        const values = await this.#read([receipt, ...earlier, ...seatsOf(edit).map((seat) => `seat/${seat}`)]);
+    async #submit(phone, sent) {
+        const [receipt, ...earlier] = [sent.id, ...sent.after].map((id) => `receipt/${phone}/${id}`);
+        const lastSeat = `booking/${phone}/${sent.booking}`;
+        const values = await this.#read([receipt, ...earlier, lastSeat, ...seatsOf(sent).map(keyOf)]);
         if (values.get(receipt) || !earlier.every((key) => values.get(key))) return;
 
-        const refusal = refusalOf(edit, (seat) => JSON.parse(values.get(`seat/${seat}`) ?? "null"));
+        /** @param {string} seat */
+        const holderOf = (seat) => JSON.parse(values.get(keyOf(seat)) ?? "null");
+        const held = seatsOf(sent).find((seat) => holderOf(seat)?.booking === sent.booking);
+        const edit = startingAt(sent, held ?? values.get(lastSeat));
+        if (edit.from && !values.has(keyOf(edit.from))) {
+            for (const [key, value] of await this.#read([keyOf(edit.from)])) values.set(key, value);
+        }
+        const refusal = refusalOf(edit, holderOf);
         const holder = JSON.stringify({ booking: edit.booking, name: edit.name, phone });
         /** @type {object[]} */
         const writes = [{ op: "put", key: receipt, value: JSON.stringify({ refusal }) }];
-        if (!refusal && edit.from) writes.push({ op: "delete", key: `seat/${edit.from}` });
-        if (!refusal && edit.to) writes.push({ op: "put", key: `seat/${edit.to}`, value: holder });
+        if (!refusal && edit.from && edit.from !== edit.to) writes.push({ op: "delete", key: keyOf(edit.from) });
+        if (!refusal && edit.to) {
+            writes.push({ op: "put", key: keyOf(edit.to), value: holder });
+            writes.push({ op: "put", key: lastSeat, value: edit.to });
+        }
         const unchanged = [...values].map(([key, value]) => (value ? { key, value } : { key, exists: false }));
         await this.#transact(unchanged, writes);
     }
@@ -142,8 +156,9 @@ export class Bookings {
                 body,
                 signal: AbortSignal.timeout(TIMEOUT_MS),
             });
-            const fields = await response.json();
-            if (!response.ok) throw new Error(`${response.status} ${fields.error}`);
+            // A parser's error would quote a proxy's page.
+            const fields = await response.json().catch(() => undefined);
+            if (!response.ok || !fields) throw new Error(`${response.status} ${fields?.error ?? "without JSON"}`);
             return fields;
         } catch (error) {
             this.#current = (used + 1) % this.#urls.length;

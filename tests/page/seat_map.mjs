@@ -182,6 +182,36 @@ test("an invalid edit blocks no other, and a revoked token rejects none", async 
     });
 });
 
+test("a move or a cancellation applies although the seat that it leaves was taken", async (context) => {
+    const backend = await startBackend(context);
+    await withPhones([backend, backend], async (anna, bruno) => {
+        await tap(anna, "B3 free", "B4 free");
+        await expectSeats(anna, "B3 final", "B4 final");
+        await disconnect(anna);
+        await tap(anna, "D2 free", "D2 waiting", "D3 free");
+        await tap(anna, "B3 final", "D4 free", "D4 waiting", "D5 free");
+        await tap(anna, "B4 final", "D6 free", "D6 waiting", "Cancel booking");
+        await tap(anna, "B3 free", "B4 free");
+        await tap(bruno, "D2 free", "D4 free", "D6 free");
+        await expectSeats(bruno, "D2 final", "D4 final", "D6 final");
+        await reconnect(anna);
+        await expectEdit(anna, "Book D2", "rejected");
+        for (const title of ["Move D2 to D3", "Move D4 to D5", "Cancel D6"]) await expectEdit(anna, title, "final");
+        await until(async () => (await anna.locator(".badge.final").count()) === 7);
+        await expectSeats(anna, "D3 final", "D5 final", "B3 final", "B4 final", "D2 taken", "D4 taken", "D6 taken");
+    });
+});
+
+test("the page of a proxy is not shown, whatever its status", async (context) => {
+    await withPhone(await startBackend(context), "Anna", async (page) => {
+        for (const status of [502, 200]) {
+            const reply = { status, contentType: "text/html", body: "<h1>Bad Gateway</h1>" };
+            await page.route("**/sync", (route) => route.fulfill(reply));
+            await expectStatus(page, `The server cannot be reached (status ${status}). Bookings wait on this phone.`);
+        }
+    });
+});
+
 test("simultaneous requests through two nodes sell each seat once, and reveal no other phone's data", async (context) => {
     const seats = ["A3", "A4", "A5", "A6", "A7", "A8"];
     const buy = async (node) => {

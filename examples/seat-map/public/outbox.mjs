@@ -4,7 +4,7 @@
 // backend ignores a repeated edit, and a response is stored only if it continues the stored cursor.
 
 import { Dexie, liveQuery } from "dexie";
-import { EDITS_PER_REQUEST_MAX, refusalOf, SEATS, seatsOf } from "./rules.mjs";
+import { EDITS_PER_REQUEST_MAX, refusalOf, SEATS, seatsOf, startingAt } from "./rules.mjs";
 
 const SILENCE_MS = 30_000;
 
@@ -34,8 +34,12 @@ function snapshot() {
  */
 async function view() {
     const { keys, all, unsent, cursor, paused } = await snapshot();
-    for (const edit of unsent) {
-        if (refusalOf(edit, (seat) => keys.get(`seat/${seat}`)?.value)) continue;
+    /** @param {string} seat */
+    const holderOf = (seat) => keys.get(`seat/${seat}`)?.value;
+    for (const stored of unsent) {
+        const held = SEATS.find((seat) => holderOf(seat)?.booking === stored.booking);
+        const edit = startingAt(stored, held);
+        if (refusalOf(edit, holderOf)) continue;
         if (edit.from) keys.delete(`seat/${edit.from}`);
         if (edit.to) keys.set(`seat/${edit.to}`, { key: `seat/${edit.to}`, value: edit, final: false });
     }
@@ -125,12 +129,29 @@ async function post(request) {
             body: JSON.stringify(request),
             signal: silence.signal,
         });
-        return { ok: reply.ok, text: await new Response(reply.body?.pipeThrough(progress)).text() };
+        return { status: reply.status, text: await new Response(reply.body?.pipeThrough(progress)).text() };
     } catch {
-        return { ok: false, text: "There is no connection." };
+        throw new Error("There is no connection.");
     } finally {
         clearTimeout(timer);
     }
+}
+
+/**
+ * A proxy or a captive portal can answer in place of the backend, with any status. Its page is never shown.
+ * @param {{status: number, text: string}} reply
+ * @returns {SyncResponse}
+ */
+function decode({ status, text }) {
+    const unreachable = `The server cannot be reached (status ${status}).`;
+    let fields;
+    try {
+        fields = JSON.parse(text);
+    } catch {
+        throw new Error(unreachable);
+    }
+    if (status === 200 && Array.isArray(fields?.changes)) return fields;
+    throw new Error(typeof fields?.problem === "string" ? fields.problem : unreachable);
 }
 
 /** Sends the unsent edits and updates the copy. After an error, they keep waiting, since they may have been applied. */
@@ -138,10 +159,7 @@ export async function sync() {
     const { all, unsent, phone, cursor, paused } = await snapshot();
     if (paused) return;
     const batch = unsent.slice(0, EDITS_PER_REQUEST_MAX).map((edit) => withPredecessors(edit, all));
-    const { ok, text } = await post({ phone, cursor, edits: batch });
-    if (!ok) throw new Error(text);
-    /** @type {SyncResponse} */
-    const response = JSON.parse(text);
+    const response = decode(await post({ phone, cursor, edits: batch }));
     if (response.cursor === cursor && response.changes.length + response.invalid.length === 0) return;
     await database.transaction("rw", database.tables, async () => {
         if ((await settings.get("cursor")) === cursor) await store(response);
