@@ -273,6 +273,22 @@ class Upgrade(cluster.ClusterTest):
         people.write(guest.own(), "films", "by the guest")
         people.await_texts(nodes.client(1), "films", "by the member", "by the guest")
 
+    def test_a_device_of_the_older_release_uploads_a_chain_of_sales(self) -> None:
+        nodes, device = self.new_cluster(1), guests.Guest()
+        self.addCleanup(device.end)
+        nodes.succeed("keyspaces", "create", "seats", "--mode", "optimistic", "--first-wins")
+        nodes.succeed("put", "--keyspace", "seats", "1A", "Anna")
+        with unittest.mock.patch.object(cluster, "BRUSIO", os.path.join(os.path.dirname(OLDER), "brusio")):
+            device.join(nodes.succeed("invite", "--keyspace", "seats", "--name", "van").output.strip())
+        self.assertTrue(os.path.samefile(f"/proc/{device.described[0]['pid']}/exe", OLDER))
+        cluster.wait_for("the download", lambda: device.own().ask("GET", "/v1/kv/seats/1A").body == b"Anna")
+        nodes.stop()
+        for sold in range(1, 41):
+            self.assertIn(device.own().ask("PUT", "/v1/kv/seats/stock", str(sold)).status, (201, 204))
+        for client in (nodes.start().client(1), device.own()):
+            cluster.wait_for("the last sale is final",
+                             lambda client=client: client.ask("GET", "/v1/kv/seats/stock?view=stable").body == b"40")
+
 
 if __name__ == "__main__":
     unittest.main()
