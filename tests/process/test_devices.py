@@ -104,7 +104,7 @@ class Devices(cluster.ClusterTest):
         cluster.wait_for("the copies are removed",
                          lambda: all(each.own().ask("GET", "/v1/changes/seats").status == 404 for each in (van, board)))
         van.join(self.invite("--keyspace", "seats"))
-        cluster.wait_for("the grant has arrived", lambda: van.own().ask("PUT", "/v1/kv/seats/1A", "new").status == 201)
+        cluster.wait_for("the download", lambda: van.own().ask("PUT", "/v1/kv/seats/1A", "new").status == 201)
         await_value(self.office.client(1), "seats/1A", b"new")
 
     def test_transactions_of_several_runs_exceed_one_upload_and_the_quota_of_a_key(self) -> None:
@@ -120,6 +120,16 @@ class Devices(cluster.ClusterTest):
                            {"keyspace": "seats", "if": [{"key": "closed", "exists": False}], "then": puts})
         await_value(self.office.start().client(1), "seats/f?view=stable", b"2")
         await_entry(self.office.client(1), unsent=0, behind=0)
+
+    def test_joining_waits_for_an_added_keyspace_or_reports_that_it_is_missing(self) -> None:
+        self.begin(1)
+        van = self.join("van")
+        for name in ("carts", "prices"):
+            create(self.office, name)
+        self.assertIn("carts", van.succeed("join", self.invite("--keyspace", "carts"), "--json").json()["keyspaces"])
+        link = self.invite("--keyspace", "prices")
+        self.office.succeed("keyspaces", "delete", "prices", "--yes")
+        self.assertIn("It still waits for keyspaces of the invitation", van.succeed("join", link).output)
 
     def test_a_revoked_device_keeps_its_unsent_writes(self) -> None:
         self.begin(1)
@@ -150,7 +160,7 @@ class Devices(cluster.ClusterTest):
         await_value(van.own(), "seats/1A", b"unsent")
         create(self.office, "seats")
         van.join(self.invite("--keyspace", "seats"))
-        cluster.wait_for("the grant has arrived", lambda: van.own().ask("PUT", "/v1/kv/seats/1A", "new").status == 201)
+        self.expect(van.own().ask("PUT", "/v1/kv/seats/1A", "new"), 201)
         kept = van.succeed("join", "--json").json()["lost"][0]["name"]
         self.assertRegex(kept, r"^seats\.deleted-\d+$")
         changes = people.ask(van.own(), "GET", f"/v1/changes/{kept}")["changes"]

@@ -1,5 +1,6 @@
 #include "cli/client/invitation_link.h"
 
+#include "base/number.h"
 #include "base/percent.h"
 #include "base/text.h"
 
@@ -34,6 +35,22 @@ static struct slice field_of(struct slice fragment, const char *prefix)
     return slice_of(NULL, 0);
 }
 
+// The list only tells the device what to wait for, so a malformed one does not invalidate the link.
+static void read_keyspace_ids(struct slice list, struct invitation_link *out)
+{
+    char text[INVITATION_LINK_KEYSPACES_MAX * sizeof "4294967295"] = "";
+    char *rest = NULL;
+    uint64_t id;
+    out->keyspace_count = 0;
+    if (list.length > 0 && list.length < sizeof text)
+        memcpy(text, list.bytes, list.length);
+    for (const char *word = strtok_r(text, ",", &rest);
+         word != NULL && out->keyspace_count < INVITATION_LINK_KEYSPACES_MAX;
+         word = strtok_r(NULL, ",", &rest))
+        if (number_parse(word, 1, UINT32_MAX, &id))
+            out->keyspaces[out->keyspace_count++] = (uint32_t)id;
+}
+
 static enum err read_fields(struct slice fragment, struct invitation_link *out,
                             struct errmsg *detail)
 {
@@ -57,6 +74,7 @@ static enum err read_fields(struct slice fragment, struct invitation_link *out,
         !text_is_clean(slice_of(out->addresses, length), "", NULL, NULL))
         return errmsg_set(detail, ERR_INVALID, "the invitation link has a malformed address");
     out->addresses[length] = '\0';
+    read_keyspace_ids(field_of(fragment, "keyspaces="), out);
     return ERR_OK;
 }
 

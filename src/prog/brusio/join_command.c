@@ -34,8 +34,9 @@ struct join {
     char token[FILE_PATH_BYTES_MAX]; // the path of the token file
     char log[FILE_PATH_BYTES_MAX];
     bool is_loopback;
-    json_t *channels;  // the names of the channels that the peer has
-    json_t *keyspaces; // the names of the keyspaces that it has been granted
+    json_t *channels;     // the names of the channels that the peer has
+    json_t *keyspaces;    // the names of the keyspaces that it has been granted
+    bool lacks_keyspaces; // some that the link grants have not arrived
     struct join_access access;
     char unit[FILE_PATH_BYTES_MAX]; // the path of the systemd unit, if --autostart is given
 };
@@ -214,6 +215,34 @@ static enum err list_channels(struct join *join, struct client *client)
     return e == ERR_NETWORK || e == ERR_TIMEOUT ? e : ERR_OK;
 }
 
+static bool is_keyspace_listed(const struct join *join, const json_t *known, uint32_t id)
+{
+    const json_t *name = NULL;
+    for (size_t i = 0; i < json_array_size(known); i++)
+        if (json_integer_value(json_object_get(json_array_get(known, i), "id")) == id)
+            name = json_object_get(json_array_get(known, i), "name");
+    for (size_t i = 0; i < json_array_size(join->keyspaces); i++)
+        if (json_equal(name, json_array_get(join->keyspaces, i)))
+            return true;
+    return false;
+}
+
+// A device that already has keyspaces looks ready before the grants of a new link have arrived.
+static bool lacks_invited_keyspaces(const struct join *join, struct client *client)
+{
+    json_t *reply = NULL;
+    struct errmsg ignored;
+    if (join->link.keyspace_count == 0)
+        return false;
+    bool lacks =
+        client_ask_json(client, METHOD_GET, "/v1/keyspaces", NULL, &reply, &ignored) != ERR_OK;
+    for (unsigned i = 0; i < join->link.keyspace_count && !lacks; i++)
+        lacks =
+            !is_keyspace_listed(join, json_object_get(reply, "keyspaces"), join->link.keyspaces[i]);
+    json_decref(reply);
+    return lacks;
+}
+
 // Fetches the device's keyspaces into `join->keyspaces`. Returns whether there are any, and they
 // have been downloaded.
 static bool list_keyspaces(struct join *join, struct client *client)
@@ -227,6 +256,7 @@ static bool list_keyspaces(struct join *join, struct client *client)
     for (size_t i = 0; i < json_array_size(names); i++)
         if (!slice_begins(slice_of_json(json_array_get(names, i)), slice_of_text("annotations/")))
             json_array_append(join->keyspaces, json_array_get(names, i));
+    join->lacks_keyspaces = lacks_invited_keyspaces(join, client);
     if (e == ERR_OK && json_array_size(join->keyspaces) > 0)
         e = client_ask_json(client, METHOD_GET, "/v1/cluster", NULL, &cluster, &ignored);
     bool is_ready =
@@ -258,7 +288,8 @@ static enum err await_peer(struct join *join, struct errmsg *detail)
         if (json_array_size(join->keyspaces) == 0)
             is_ready = json_array_size(join->channels) > 0;
         // A member may not have heard yet of an invitation that another one has just redeemed.
-        if ((is_ready && join->access.is_connected) || (join->access.is_denied && !join->has_link))
+        if ((is_ready && !join->lacks_keyspaces && join->access.is_connected) ||
+            (join->access.is_denied && !join->has_link))
             break;
         interrupt_sleep(POLL_MS);
     }
@@ -321,6 +352,8 @@ static void print_text(const struct join *join, const char *url)
     if (json_array_size(join->channels) + json_array_size(join->keyspaces) == 0)
         buf_append_format(&text, ", but has no channel%s",
                           join->access.is_denied ? "" : " yet: it has not reached the cluster");
+    else if (join->lacks_keyspaces)
+        buf_append_format(&text, ". It still waits for keyspaces of the invitation");
     buf_append_format(&text, ".\n");
     join_access_explain(&join->access, &text);
     if (join->unit[0] != '\0')

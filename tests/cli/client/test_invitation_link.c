@@ -25,6 +25,16 @@ TEST(test_invitation_link__accepts_links_as_people_paste_them)
     }
 }
 
+TEST(test_invitation_link__reads_the_keyspace_ids_and_skips_malformed_ones)
+{
+    struct invitation_link link;
+    const char *text = "#invite=" SECRET "&ca=" KEY "&keyspaces=7,,x,4294967296,12&at=a:1";
+    assert_int_equal(invitation_link_parse(slice_of_text(text), &link, NULL), ERR_OK);
+    assert_int_equal(link.keyspace_count, 2);
+    assert_int_equal(link.keyspaces[0], 7);
+    assert_int_equal(link.keyspaces[1], 12);
+}
+
 TEST(test_invitation_link__names_what_is_missing_without_quoting_the_secret)
 {
     static const char *const cases[][2] = {

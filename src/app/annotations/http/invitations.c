@@ -120,6 +120,20 @@ static bool is_first_loopback(const struct buf *addresses)
     return length > 0 && is_loopback(slice_of(addresses->bytes, length));
 }
 
+// `brusio join` waits for these keyspaces. A name could also be that of a deleted keyspace, of
+// which the device still has a copy.
+static void append_keyspace_ids(struct buf *out, const struct invitation *invitation)
+{
+    const char *separator = "&keyspaces=";
+    for (unsigned i = 0; i < invitation->channel_count; i++) {
+        uint32_t id = keyspace_grant_id(slice_of_text(invitation->channels[i].name));
+        if (id == 0)
+            continue;
+        buf_append_format(out, "%s%" PRIu32, separator, id);
+        separator = ",";
+    }
+}
+
 // Appends the part of an invitation link after '#'. The secret goes there because browsers do not
 // send that part to servers.
 static void append_fragment(struct buf *out, const struct invitations_work *work,
@@ -130,6 +144,7 @@ static void append_fragment(struct buf *out, const struct invitations_work *work
     text_append_hex(out, slice_of(work->redemption.secret, INVITATION_SECRET_BYTES));
     buf_append_slice(out, slice_of_text("&ca="));
     text_append_hex(out, slice_of(authority.bytes, sizeof authority.bytes));
+    append_keyspace_ids(out, &work->invitation);
     if (guest_addresses.length > 0)
         buf_append_slice(out, slice_of_text("&at="));
     buf_append_slice(out, guest_addresses);
