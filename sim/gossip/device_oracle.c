@@ -73,6 +73,14 @@ uint32_t device_oracle_read(struct space *space, uint8_t key, enum space_view vi
     return shown.numbers[0];
 }
 
+enum outcome device_oracle_outcome(struct space *seats, const struct device_write *write)
+{
+    struct write_outcome found;
+    CHECK(outcome_find(seats, (struct write_id){slice_of(&write->key, 1), write->version},
+                       &found) == ERR_OK);
+    return found.outcome;
+}
+
 static void take_version(void *context, const struct reply *reply)
 {
     ((struct device_write *)context)->version = reply->stamp;
@@ -201,15 +209,13 @@ static void check_single_sale(struct device_oracle *oracle, const struct device_
 static void check_outcome(struct device_oracle *oracle, struct space *seats,
                           struct device_write *write)
 {
-    struct write_outcome found;
-    CHECK(outcome_find(seats, (struct write_id){slice_of(&write->key, 1), write->version},
-                       &found) == ERR_OK);
-    if (found.outcome == OUTCOME_TENTATIVE || found.outcome == write->outcome)
+    enum outcome outcome = device_oracle_outcome(seats, write);
+    if (outcome == OUTCOME_TENTATIVE || outcome == write->outcome)
         return;
     if (write->outcome != OUTCOME_TENTATIVE)
         guest_world_violation(oracle->world, "an outcome of seat %u has changed", write->key);
-    write->outcome = found.outcome;
-    if (found.outcome == OUTCOME_FINAL && write->key < DEVICE_LASTING_KEYS)
+    write->outcome = outcome;
+    if (outcome == OUTCOME_FINAL && write->key < DEVICE_LASTING_KEYS)
         check_single_sale(oracle, write);
 }
 

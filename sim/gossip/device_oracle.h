@@ -52,6 +52,8 @@ bool device_oracle_is_downloading(const struct guest_machine *machine, const cha
 // cluster has removed it, so the result does not depend on a clock.
 uint32_t device_oracle_read(struct space *space, uint8_t key, enum space_view view);
 
+enum outcome device_oracle_outcome(struct space *seats, const struct device_write *write);
+
 // Puts or deletes a key, and records the write if it is acknowledged.
 enum err device_oracle_write(struct device_oracle *oracle, struct guest_machine *machine,
                              struct device_write write);

@@ -6,14 +6,6 @@
 
 enum { DEVICE_RESUME_STEP_US = 20 * 1000 };
 
-static enum outcome outcome_on(struct space *seats, const struct device_write *write)
-{
-    struct write_outcome found;
-    CHECK(outcome_find(seats, (struct write_id){slice_of(&write->key, 1), write->version},
-                       &found) == ERR_OK);
-    return found.outcome;
-}
-
 void device_resume_observe(struct device_resume *resume, const struct device_oracle *oracle,
                            const struct guest_machine *device)
 {
@@ -21,7 +13,7 @@ void device_resume_observe(struct device_resume *resume, const struct device_ora
     struct knowledge decisions = {0};
     for (uint32_t i = 1; i <= oracle->last; i++)
         if (oracle->writes[i].is_seat && resume->outcomes[i] == OUTCOME_TENTATIVE)
-            resume->outcomes[i] = outcome_on(seats, &oracle->writes[i]);
+            resume->outcomes[i] = device_oracle_outcome(seats, &oracle->writes[i]);
     guest_dots_of_person(&seats->known, 0, &decisions);
     if (!seats->lacks_view)
         knowledge_subtract(&decisions, &seats->hidden);
@@ -35,24 +27,47 @@ void device_resume_observe(struct device_resume *resume, const struct device_ora
     knowledge_release(&decisions);
 }
 
+static enum device_recovery_stage stage_of_former(const struct guest_former *former,
+                                                  const struct replica *seats)
+{
+    if (former->was_recovered || former->report == GUEST_FORMER_RECOVERED)
+        return DEVICE_RECOVERY_FINISHED;
+    if (former->upload.list.length > 0)
+        return DEVICE_RECOVERY_UPLOADING;
+    if (former->is_finished)
+        return seats->primary.keyspace->is_paused ? DEVICE_RECOVERY_WAITING
+                                                  : DEVICE_RECOVERY_RESUMING;
+    return former->successor != 0 ? DEVICE_RECOVERY_MOVING : DEVICE_RECOVERY_DOWNLOADING;
+}
+
 enum device_recovery_stage device_resume_stage(const struct guest_machine *device)
 {
     const struct list *formers = &device->formers.channels;
     const struct replica *seats = guest_machine_replica(device, DEVICE_SEATS, "");
-    if (device->former_data == NULL || device->has_earlier_formers || seats == NULL)
+    if (seats == NULL || device->has_earlier_formers)
         return DEVICE_RECOVERY_NONE;
+    if (device->former_data == NULL)
+        return guest_host_hub(device->guests)->local.must_start_over ? DEVICE_RECOVERY_NOTICED
+                                                                     : DEVICE_RECOVERY_NONE;
     for (const struct list *at = formers->next; at != formers; at = at->next) {
         const struct guest_former *former = LIST_ITEM(at, const struct guest_former, link);
-        if (former->space != seats->space.id)
-            continue;
-        if (former->upload.list.length > 0)
-            return DEVICE_RECOVERY_UPLOADING;
-        if (former->is_finished || former->was_recovered)
-            return device_oracle_is_downloading(device, DEVICE_SEATS) ? DEVICE_RECOVERY_WAITING
-                                                                      : DEVICE_RECOVERY_NONE;
-        return former->successor != 0 ? DEVICE_RECOVERY_MOVING : DEVICE_RECOVERY_DOWNLOADING;
+        if (former->space == seats->space.id)
+            return stage_of_former(former, seats);
     }
     return DEVICE_RECOVERY_NONE;
+}
+
+const char *device_resume_stage_name(enum device_recovery_stage stage)
+{
+    static const char *const stage_names[] = {[DEVICE_RECOVERY_NONE] = "none",
+                                              [DEVICE_RECOVERY_NOTICED] = "noticed",
+                                              [DEVICE_RECOVERY_DOWNLOADING] = "downloading",
+                                              [DEVICE_RECOVERY_MOVING] = "moving",
+                                              [DEVICE_RECOVERY_UPLOADING] = "uploading",
+                                              [DEVICE_RECOVERY_WAITING] = "waiting",
+                                              [DEVICE_RECOVERY_RESUMING] = "resuming",
+                                              [DEVICE_RECOVERY_FINISHED] = "finished"};
+    return stage_names[stage];
 }
 
 static struct lost_replay open_replay(const struct guest_machine *member)
@@ -96,7 +111,7 @@ static void check_member(const struct device_resume *resume, struct device_oracl
 {
     for (uint32_t i = 1; i <= oracle->last; i++)
         if (resume->outcomes[i] != OUTCOME_TENTATIVE &&
-            resume->outcomes[i] != outcome_on(seats, &oracle->writes[i]))
+            resume->outcomes[i] != device_oracle_outcome(seats, &oracle->writes[i]))
             guest_world_violation(oracle->world, "the outcome of write %u was not restored", i);
     for (uint8_t key = 0; key <= DEVICE_MOVE_KEY + 1 && resume->has_seats; key++)
         if (device_oracle_read(seats, key, SPACE_STABLE) != resume->seats[key])

@@ -18,13 +18,17 @@ void device_resume_observe(struct device_resume *resume, const struct device_ora
 
 enum device_recovery_stage {
     DEVICE_RECOVERY_NONE,
+    DEVICE_RECOVERY_NOTICED, // the device has not set its store aside yet
     DEVICE_RECOVERY_DOWNLOADING,
     DEVICE_RECOVERY_MOVING,    // its own writes
     DEVICE_RECOVERY_UPLOADING, // its list
-    DEVICE_RECOVERY_WAITING    // for the operator
+    DEVICE_RECOVERY_WAITING,   // for the operator
+    DEVICE_RECOVERY_RESUMING,  // the device downloads the result of the resume
+    DEVICE_RECOVERY_FINISHED
 };
 
 enum device_recovery_stage device_resume_stage(const struct guest_machine *device);
+const char *device_resume_stage_name(enum device_recovery_stage stage);
 
 // Returns the number of devices whose lists the member has.
 uint32_t device_resume_count_devices(const struct guest_machine *member);

@@ -4,6 +4,7 @@
 #include "core/space/space_store.h"
 #include "sim/gossip/device_forger.h"
 #include "sim/gossip/device_resume.h"
+#include "sim/gossip/device_sales.h"
 #include "sim/gossip/guest_disaster.h"
 
 #include <inttypes.h>
@@ -47,6 +48,7 @@ struct run {
     bool is_sold[DEVICE_LASTING_KEYS];             // in the backup
     bool was_sold[BYSTANDER][DEVICE_LASTING_KEYS]; // on this device, before the restore
     enum device_recovery_stage stages[BYSTANDER];  // the latest that each device has reached
+    struct device_sales sales[STOLEN];             // by person
     bool is_revoked;
     bool is_restored;
     bool trace;
@@ -103,9 +105,13 @@ static void interrupt_recovery(struct run *run, uint32_t person)
     run->stages[person] = stage;
     if (draw(run, 2) == 0)
         return;
+    if (run->trace)
+        printf("%12" PRIu64 " %s: restart in stage %s\n", timeline_now_us(run->world.timeline),
+               device->endpoint.host, device_resume_stage_name(stage));
     guest_machine_crash(device);
     device_oracle_on_crash(&run->oracle, device);
-    guest_machine_forget_recovery(device);
+    if (device->former_data != NULL)
+        guest_machine_forget_recovery(device);
     guest_machine_start(device);
     guest_world_set_side(&run->world, device, device->endpoint.side);
 }
@@ -633,6 +639,14 @@ static void observe_writer(struct run *run, uint32_t person)
         run->was_sold[person][key] = device_oracle_read(seats, key, SPACE_STABLE) != 0;
 }
 
+// A restart keeps the decisions that a device has by then.
+static void watch_sales(struct run *run)
+{
+    guest_world_run(&run->world, SYNC_US);
+    for (uint32_t person = FIRST_WRITER; person <= READER; person++)
+        device_sales_watch(&run->sales[person], &run->oracle, device_of(run, person));
+}
+
 // Only the writes that no member has received are certain to survive a restore.
 static void device_lose_and_restore(struct run *run)
 {
@@ -651,14 +665,19 @@ static void device_lose_and_restore(struct run *run)
     run->is_restored = true;
     if (run->world.member_count == 1) {
         roll_back(run, run->world.machines, &run->member_disk);
+        watch_sales(run);
     } else {
         restore_backup(run);
+        watch_sales(run);
         device_resume_observe(&run->resume, &run->oracle, run->world.machines);
         for (uint32_t person = FIRST_WRITER; person < READER; person++)
             observe_writer(run, person);
         resume_seats(run);
     }
-    (void)settle(run);
+    if (!settle(run))
+        return;
+    for (uint32_t person = FIRST_WRITER; person <= READER; person++)
+        device_sales_check(&run->sales[person]);
 }
 
 void device_run(uint64_t seed, bool trace, struct guest_run_result *out)

@@ -1,7 +1,7 @@
 #include "sim/gossip/guest_machine.h"
 
 #include "base/check.h"
-#include "core/guest/guest_decisions.h"
+#include "core/guest/guest_recovery.h"
 
 #include <stdio.h>
 
@@ -34,18 +34,17 @@ static void on_guest_wake(void *context, void *argument)
 static bool list_lost_decisions(struct guest_machine *machine)
 {
     const struct gossip *gossip = host_gossip(machine->host);
-    struct list *formers = &machine->formers.channels;
+    struct guest_former *former;
     bool has_list = false;
-    for (struct list *at = formers->next; at != formers && gossip != NULL; at = at->next) {
-        struct guest_former *former = LIST_ITEM(at, struct guest_former, link);
+    while (gossip != NULL && (former = guest_recovery_take_report(&machine->formers)) != NULL) {
         struct replica *replica = replica_find(gossip, former->successor);
-        if (replica == NULL || !replica->space.setting.is_first_wins || !former->is_finished ||
-            former->report != GUEST_FORMER_UNREPORTED)
+        if (former->report != GUEST_FORMER_COMPLETE || replica == NULL ||
+            !replica->space.setting.is_first_wins)
             continue;
         struct store store = store_sim_open(machine->former_data, on_data_done, machine);
-        CHECK(guest_decisions_find_lost(&store, former, replica, NULL, NULL) == ERR_OK);
+        CHECK(guest_decisions_find_lost(&store, former, replica, machine->on_lost_decision,
+                                        machine->lost_decision_context) == ERR_OK);
         store_sim_crash(machine->former_data, 0);
-        former->report = GUEST_FORMER_COMPLETE;
         has_list = true;
     }
     return has_list;
@@ -294,9 +293,8 @@ static bool lacks_marker(void *formers, uint64_t space)
     const struct list *list = &((struct guest_formers *)formers)->channels;
     for (const struct list *at = list->next; at != list; at = at->next) {
         const struct guest_former *former = LIST_ITEM(at, const struct guest_former, link);
-        bool is_done = former->report == GUEST_FORMER_COMPLETE && former->upload.list.length == 0 &&
-                       !former->awaits_resume;
-        if (former->space == space && (former->was_recovered || is_done))
+        if (former->space == space &&
+            (former->was_recovered || former->report == GUEST_FORMER_RECOVERED))
             return false;
     }
     return true;

@@ -3,7 +3,7 @@
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
 #define BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
 
-#include "core/guest/guest_former.h"
+#include "core/guest/guest_decisions.h"
 #include "host/guest_host.h"
 #include "sim/gossip/guest_links.h"
 #include "sim/ports/clock_sim.h"
@@ -26,8 +26,10 @@ struct guest_machine {
     bool is_leaving;              // its removal from the cluster is no failure
     struct store_sim *data;
     struct store_sim *voter;
-    struct store_sim *former_data; // the last one that was set aside, or NULL
-    bool has_earlier_formers;      // `formers` also has replicas of a store before that one
+    struct store_sim *former_data;         // the last one that was set aside, or NULL
+    bool has_earlier_formers;              // `formers` also has replicas of a store before that one
+    lost_decision_visit *on_lost_decision; // stands for the file lost-KEYSPACE.jsonl; may be NULL
+    void *lost_decision_context;
     struct clock_sim *clock;
     struct host *host; // NULL while the process is down
     struct guest_host *guests;

@@ -38,8 +38,10 @@ class Devices(seeds.SeedsTest):
     command = ["guests", "--devices"]
     broken_seeds = 40
 
-    def test_many_seeds(self) -> None:
-        self.run_all(seeds.FAST, 1, SEEDS)
+    def test_many_seeds_restart_a_device_in_every_stage_of_its_recovery(self) -> None:
+        trace = self.run_all(seeds.FAST, 1, SEEDS, "--trace")
+        for stage in ("noticed", "downloading", "moving", "uploading", "waiting", "resuming", "finished"):
+            self.assertTrue(f"restart in stage {stage}" in trace, stage)
 
     @seeds.needs_mutants
     def test_each_disabled_rule_is_detected(self) -> None:
