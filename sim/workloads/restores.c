@@ -497,6 +497,18 @@ static void check_leaks(struct workload *workload)
         cluster_sim_violation(cluster, "restores have leaked records on node %u", node->index + 1);
 }
 
+// A seed can set a patience that is shorter than one commit on its disks, so that no key could be
+// restored in parts. Production waits ten minutes.
+static void scale_staging_patience(const struct cluster_sim *cluster)
+{
+#ifdef BRUSIO_MUTANTS
+    unsigned *patience_ms = &simulated_limits[LIMIT_STAGING_PATIENCE_MS].value;
+    *patience_ms = (unsigned)environment_scaled_us(cluster, *patience_ms);
+#else
+    (void)cluster;
+#endif
+}
+
 static void restores_check(struct workload *workload)
 {
     struct restores *restores = workload->state;
@@ -508,6 +520,7 @@ static void restores_check(struct workload *workload)
     for (unsigned key = 0; key < RESTORES_KEYS; key++)
         write_source(workload, key);
     await_idle(workload);
+    scale_staging_patience(cluster);
     restores->is_final = true;
     restores->is_complete = false;
     for (unsigned i = 0; i < FINAL_ATTEMPTS_MAX && !restores->is_complete; i++) {
