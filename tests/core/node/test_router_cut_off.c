@@ -143,3 +143,21 @@ TEST(test_router__a_long_turn_does_not_hide_an_awaited_replica)
     assert_int_equal(node_bench_status(bench, 1).cut_off_us, 0);
     node_bench_free(bench);
 }
+
+// Its write is overdue at both replicas, which must not be taken for its own inability to
+// replicate.
+TEST(test_router__a_primary_stays_up_when_its_quorum_returns)
+{
+    struct node_bench *bench = node_bench_new(3);
+    const char *key = node_bench_key_of(bench, 1);
+    bench->nodes[2].sleeps = bench->nodes[3].sleeps = true;
+    node_bench_isolate(bench, 1, true);
+    (void)node_bench_put(bench, 1, key, "1");
+    node_bench_run(bench, 10 * BENCH_SECOND);
+    node_bench_isolate(bench, 1, false);
+    bench->nodes[2].sleeps = bench->nodes[3].sleeps = false;
+    node_bench_run(bench, 4 * BENCH_SECOND);
+    assert_int_equal(node_bench_state(bench, 2, 1), NODE_UP);
+    assert_int_equal(node_bench_await(bench, node_bench_put(bench, 1, key, "2")), ERR_OK);
+    node_bench_free(bench);
+}

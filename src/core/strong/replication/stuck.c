@@ -13,6 +13,10 @@ bool stuck_is_overdue(const struct replication *replication, node_id id, uint64_
     const struct agreement *agreement = replication->local->agreement;
     const uint64_t *stall_us = agreement->busy.stall_us;
     uint64_t busy_us = latest_us(stall_us[id], stall_us[replication->local->self], 0);
+    // Without a quorum, the replicas are probably absent. When they returned, reports of them all
+    // would mark this node as down instead.
+    if (id != replication->local->self)
+        since_us = latest_us(since_us, replication->leaseless_us, 0);
     if (!node_set_has(agreement->busy.hung_disks, id))
         since_us = busy_excuse_us(since_us, busy_us, 2 * busy_turn_max_us(&agreement->map));
     return now_us >= since_us + paced(replication, ACK_TIMEOUT_US);
@@ -34,6 +38,8 @@ void stuck_look(struct replication *replication, const struct effects *effects, 
 {
     node_set wanted = replication->takeover_wanted;
     node_set stuck = 0;
+    if (!lease_is_held(&replication->local->agreement->lease))
+        replication->leaseless_us = now_us;
     if (now_us >= replication->stuck_us + paced(replication, STUCK_AGE_MAX_US))
         replication->stuck = 0;
     for (node_id id = node_set_first(wanted); id != NODE_NONE; id = node_set_after(wanted, id)) {
