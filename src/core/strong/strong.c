@@ -505,6 +505,12 @@ size_t strong_in_flight(const struct strong *strong)
     return strong->storage.tail.uncommitted;
 }
 
+uint64_t strong_committed_us(const struct strong *strong, uint32_t keyspace, uint16_t slot)
+{
+    const struct shard *shard = shard_find(&strong->replication, keyspace, slot);
+    return shard != NULL ? shard->committed_us : 0;
+}
+
 bool strong_has_finished_writes(const struct strong *strong)
 {
     return replication_has_finished_writes(&strong->replication);

@@ -100,6 +100,8 @@ void strong_on_open_requests(struct strong *strong, struct effects *effects, str
 
 // Returns the number of records that this node does not know to be committed.
 size_t strong_in_flight(const struct strong *strong);
+// Returns when this node last learned of a commit in the slot's shard, or 0.
+uint64_t strong_committed_us(const struct strong *strong, uint32_t keyspace, uint16_t slot);
 // Returns whether every write that this node has ordered as a primary is committed.
 bool strong_has_finished_writes(const struct strong *strong);
 

@@ -15,15 +15,29 @@ enum {
     PEER_CHANGE_AGE_MAX_US = 8 * 1000 * 1000 // of a roaming peer, which may be away
 };
 
-static enum err age_error(const struct relay *relay)
+// Returns whether a write that has waited in vain had enough replicas, so that overload is the
+// cause.
+static bool has_enough_replicas(const struct router *router, const struct request *request)
+{
+    const struct cluster_map *map = &router->agreement->map;
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, request->keyspace);
+    if (keyspace == NULL || !agreement_serves(router->agreement))
+        return false;
+    const struct replica_set *set = map_keyspace_slot(keyspace, request_slot(request));
+    return (set->in_sync & ~cluster_map_live(map)) == 0 &&
+           node_set_count(set->in_sync) >= keyspace->keyspace.min_in_sync;
+}
+
+static enum err age_error(const struct router *router, const struct relay *relay)
 {
     if (relay->state == RELAY_CHANGE)
         return ERR_UNKNOWN;
     if (!request_is_write(&relay->request))
         return ERR_TIMEOUT;
-    if (relay->origin_peer != 0)
-        return relay->state == RELAY_HERE ? ERR_UNKNOWN : ERR_UNAVAILABLE;
-    return relay_write_error(relay, ERR_UNAVAILABLE);
+    if (relay->origin_peer != 0 && relay->state == RELAY_HERE)
+        return ERR_UNKNOWN;
+    return relay_write_error(relay, has_enough_replicas(router, &relay->request) ? ERR_BUSY
+                                                                                 : ERR_UNAVAILABLE);
 }
 
 void relay_cancel(struct router *router, struct effects *effects, struct relay *relay)
@@ -47,7 +61,7 @@ static void give_up(struct router *router, struct effects *effects, struct relay
         relay_move(relay, RELAY_WAITING);
         relay->sent_epoch = 0;
     }
-    relay_finish_error(router, effects, relay, age_error(relay));
+    relay_finish_error(router, effects, relay, age_error(router, relay));
 }
 
 // Without a lease, the request is not tried again either. Its client may continue on another node,
@@ -109,6 +123,18 @@ static uint64_t request_age_max_us(const struct cluster_map *map)
     return leases_us > RELAY_AGE_MAX_US ? leases_us : RELAY_AGE_MAX_US;
 }
 
+// Returns when a write last came closer to its reply. Its shard commits in order, and a primary
+// confirms a forwarded write only until the write's own deadline there.
+static uint64_t write_progress_us(const struct router *router, const struct relay *relay)
+{
+    const struct request *request = &relay->request;
+    if (!request_is_write(request))
+        return 0;
+    if (relay->state == RELAY_HERE)
+        return strong_committed_us(router->strong, request->keyspace, request_slot(request));
+    return relay->state == RELAY_SENT ? relay->heard_us : 0;
+}
+
 static uint64_t deadline_us(const struct router *router, const struct effects *effects,
                             const struct relay *relay)
 {
@@ -122,11 +148,12 @@ static uint64_t deadline_us(const struct router *router, const struct effects *e
     uint64_t since_us = relay->wait_end_us > relay->since_us ? relay->wait_end_us : relay->since_us;
     if (relay->state != RELAY_HERE && relay->heard_us < since_us)
         since_us = relay->heard_us > relay->since_us ? relay->heard_us : relay->since_us;
+    uint64_t wait_max_us = BUSY_TURNS_MAX * busy_turn_max_us(&agreement->map);
+    uint64_t advanced_us = busy_excuse_us(since_us, write_progress_us(router, relay), wait_max_us);
     uint64_t due_us =
-        parcels_deadline_us(since_us, age_max_us, relay_moved_us(router, effects, relay));
+        parcels_deadline_us(advanced_us, age_max_us, relay_moved_us(router, effects, relay));
     // Any member can delay a request: as its primary, as a replica or as a voter (rule 56).
-    uint64_t excused_us = busy_excuse_us(since_us, agreement->busy.any_delay_us,
-                                         BUSY_TURNS_MAX * busy_turn_max_us(&agreement->map));
+    uint64_t excused_us = busy_excuse_us(since_us, agreement->busy.any_delay_us, wait_max_us);
     return excused_us + age_max_us > due_us ? excused_us + age_max_us : due_us;
 }
 
