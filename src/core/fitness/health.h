@@ -65,6 +65,7 @@ struct status_report {
     node_set log_voters;
     struct stall_report stall;
     uint64_t sync_us; // the typical duration of a WAL fsync (core/node/sync_times.h); 0 if unknown
+    uint64_t fetched_bytes; // by catch-ups since the process started
 };
 
 // A member's memory account (rule 90).

@@ -52,7 +52,8 @@ static struct message_health_report make_message(const struct member_health *mem
                                           .stalled_log_epoch = member->status.stall.log_epoch,
                                           .stalled_by = member->status.stall.awaited,
                                           .has_lost_voters = member->status.stall.has_lost_voters,
-                                          .sync_us = member->status.sync_us};
+                                          .sync_us = member->status.sync_us,
+                                          .fetched_bytes = member->status.fetched_bytes};
 }
 
 static void record_state(struct health *health, node_id from,
@@ -78,7 +79,8 @@ static void record_state(struct health *health, node_id from,
         .log_voters = message->log_voters,
         .stall = {message->stalled_log_epoch, (uint32_t)message->stalled_keyspace,
                   message->stalled_by, message->has_lost_voters},
-        .sync_us = message->sync_us};
+        .sync_us = message->sync_us,
+        .fetched_bytes = message->fetched_bytes};
 }
 
 static void record_latency(struct health_reporter *reporter, const struct map_node *from,

@@ -187,30 +187,50 @@ static void dismiss_clients(struct resp *resp, bool is_new_withdrawal)
     }
 }
 
-static bool lacks_replicas(const struct cluster_map *map)
+// Returns whether some slots have too few live replicas, and collects their live learners.
+static bool lacks_replicas(const struct cluster_map *map, node_set *learners)
 {
     node_set live = cluster_map_live(map);
+    bool lacks = false;
+    *learners = 0;
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct map_keyspace *keyspace = &map->keyspaces[i];
-        for (unsigned j = 0; j < keyspace->set_count; j++)
-            if (node_set_count(keyspace->sets[j].in_sync & live) < keyspace->keyspace.min_in_sync)
-                return true;
+        for (unsigned j = 0; j < keyspace->set_count; j++) {
+            if (node_set_count(keyspace->sets[j].in_sync & live) >= keyspace->keyspace.min_in_sync)
+                continue;
+            lacks = true;
+            *learners |= keyspace->sets[j].joining & live;
+        }
     }
-    return false;
+    return lacks;
 }
 
 void withdrawal_on_map(struct resp *resp)
 {
-    if (!lacks_replicas(host_map(resp->host)))
+    if (!lacks_replicas(host_map(resp->host), &resp->withdrawal->awaited_learners))
         resp->degraded_us = 0;
     else if (resp->degraded_us == 0)
         resp->degraded_us = resp->run_us;
+}
+
+// An outage does not count as lasting while the catch-up that will end it makes progress (rule 85).
+static void follow_catch_up(struct resp *resp)
+{
+    struct withdrawal *withdrawal = resp->withdrawal;
+    node_set learners = withdrawal->awaited_learners;
+    uint64_t bytes = 0;
+    for (node_id id = node_set_first(learners); id != NODE_NONE; id = node_set_after(learners, id))
+        bytes += host_health(resp->host)->members[id].status.fetched_bytes;
+    if (bytes > withdrawal->fetched_bytes)
+        resp->degraded_us = resp->run_us;
+    withdrawal->fetched_bytes = bytes;
 }
 
 void withdrawal_update(struct resp *resp)
 {
     struct withdrawal *withdrawal = resp->withdrawal;
     bool was_active = resp->is_withdrawn;
+    follow_catch_up(resp);
     resp->is_withdrawn = must_withdraw(resp);
     withdrawal->refuses_connections = resp->is_withdrawn && !stores_optimistic_database(resp);
     bool has_port = resp->ports[PORT_STANDALONE].is_open || resp->ports[PORT_CLUSTER].is_open;

@@ -14,6 +14,8 @@
 #ifndef BRUSIO_FRONT_RESP_DISPATCH_WITHDRAWAL_H
 #define BRUSIO_FRONT_RESP_DISPATCH_WITHDRAWAL_H
 
+#include "model/node_set.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -24,6 +26,8 @@ struct withdrawal {
     uint64_t pauses;    // the count of process pauses when `resp->stalled_us` was last checked
     uint64_t needed_us; // when other nodes last seemed able to serve sooner
     bool refuses_connections;
+    node_set awaited_learners; // of the slots that have too few live replicas
+    uint64_t fetched_bytes;    // the sum that those learners have last reported
 };
 
 // Withdraws or returns, according to the node's state. Call it periodically.
