@@ -192,9 +192,13 @@ static enum err check_capacity(const struct call *call)
     // The store's headroom does not reflect the records that are still waiting to be written.
     const struct storage *storage = call->execution->storage;
     size_t waiting_bytes = call->shard->queue.bytes;
+    if (waiting_bytes > storage_headroom(storage))
+        return ERR_BUSY;
+    // A pop whose confirmation waited behind other writes would time out meanwhile (rule 97).
+    if (call->request->kind == REQUEST_POP_SETTLEMENT)
+        return ERR_OK;
     bool is_full = LIMIT_REACHED(SHARD_BYTES, waiting_bytes, SHARD_BYTES_MAX) ||
-                   storage->tail.bytes >= share_of(call->execution, SHARE_TAIL) ||
-                   waiting_bytes > storage_headroom(storage);
+                   storage->tail.bytes >= share_of(call->execution, SHARE_TAIL);
     return is_full ? ERR_BUSY : ERR_OK;
 }
 

@@ -1,0 +1,107 @@
+// Slow commits do not use up the time in which a gateway can confirm a pop (rule 97).
+
+#include "core/txn/pending_pop.h"
+#include "scenario.h"
+#include "testing.h"
+
+#define START_MS UINT64_C(1700000000000)
+
+enum { SECOND_MS = 1000, TIMEOUT_S = PENDING_POP_TIMEOUT_MS / SECOND_MS };
+
+static struct {
+    struct strong_bench *bench;
+    struct executor bench_executor;
+    uint64_t now_ms;
+    struct pop_ticket ticket;
+    unsigned returns;
+} pops;
+
+// A REQUEST_RUN stores a pending pop, and a settlement confirms it.
+static void run_request(void *context, struct txn *txn, const struct request *request,
+                        struct reply *reply)
+{
+    if (request->kind == REQUEST_POP_SETTLEMENT) {
+        pending_pop_confirm(txn, pops.ticket);
+        *reply = (struct reply){.error = txn_commit(txn)};
+    } else if (request->kind == REQUEST_RUN) {
+        pending_pop_store(txn, &(struct pending_pop){.key = slice_of_text(KEY)}, &pops.ticket);
+        *reply = (struct reply){.error = txn_commit(txn)};
+    } else {
+        pops.bench_executor.run(context, txn, request, reply);
+    }
+}
+
+static void run_task(void *context, struct txn *txn, struct slice name)
+{
+    pops.returns++;
+    pops.bench_executor.run_task(context, txn, name);
+}
+
+static void begin(void)
+{
+    pops.bench = shard_bench_new();
+    pops.now_ms = START_MS;
+    pops.ticket = (struct pop_ticket){.series = 1};
+    pops.returns = 0;
+    struct executor *executor = &pops.bench->nodes[P]->strong.execution.executor;
+    pops.bench_executor = *executor;
+    executor->run = run_request;
+    executor->run_task = run_task;
+    scenario_set_clocks(pops.bench, EVERYONE, pops.now_ms);
+}
+
+static uint64_t pop(void)
+{
+    const struct request request = {
+        .kind = REQUEST_RUN, .slot = slot_of_key(slice_of_text(KEY)), .run.for_primary = true};
+    return bench_request(pops.bench, P, &request);
+}
+
+static void live(unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        pops.now_ms += SECOND_MS;
+        scenario_set_clocks(pops.bench, EVERYONE, pops.now_ms);
+        bench_live(pops.bench, 4, SECOND_MS * 1000 / 4);
+    }
+}
+
+TEST(test_pending_pops__the_timeout_counts_from_the_commit)
+{
+    for (unsigned commit_s = 0; commit_s <= 3 * TIMEOUT_S; commit_s += TIMEOUT_S / 2) {
+        begin();
+        pops.bench->cut[Q] = node_bit(P);
+        uint64_t handle = pop();
+        live(commit_s);
+        pops.bench->cut[Q] = 0;
+        live(1);
+        assert_int_equal(bench_error(pops.bench, handle), ERR_OK);
+        live(TIMEOUT_S - 1);
+        assert_int_equal(pops.returns, 0);
+        live(4);
+        assert_int_equal(pops.returns, 1);
+        bench_free(pops.bench);
+    }
+}
+
+TEST(test_pending_pops__a_confirmation_passes_the_writes_that_wait_for_room)
+{
+    enum { LARGE_WRITES = 24 };
+    static char large[(1 << 20) + 1];
+    memset(large, 'x', sizeof large - 1);
+    begin();
+    assert_int_equal(scenario_result(pops.bench, pop()), ERR_OK);
+    pops.bench->defers_turn = true;
+    for (unsigned i = 0; i < LARGE_WRITES; i++) {
+        char key[sizeof BENCH_TAG + 1] = BENCH_TAG;
+        key[sizeof BENCH_TAG - 1] = (char)('!' + i);
+        (void)bench_put(pops.bench, P, key, large);
+    }
+    size_t in_flight = strong_in_flight(&pops.bench->nodes[P]->strong);
+    assert_in_range(in_flight, 1, LARGE_WRITES - 1);
+    const struct request request = {
+        .kind = REQUEST_POP_SETTLEMENT, .slot = pops.ticket.slot, .run.for_primary = true};
+    (void)bench_request(pops.bench, P, &request);
+    assert_int_equal(strong_in_flight(&pops.bench->nodes[P]->strong), in_flight + 1);
+    bench_free(pops.bench);
+}
