@@ -168,6 +168,12 @@ static size_t unacknowledged(const void *socket)
     return connection->lost_bytes + connection->to_client.length;
 }
 
+static bool is_silent(const void *socket)
+{
+    const struct client_connection *connection = socket;
+    return connection->is_cut;
+}
+
 // Simulated connections have no timeout.
 static void tolerate_pauses(void *socket)
 {
@@ -299,6 +305,7 @@ struct client_net client_net_sim_port(struct client_net_sim *net)
                                               .send = send_bytes,
                                               .unread = unread,
                                               .unacknowledged = unacknowledged,
+                                              .is_silent = is_silent,
                                               .tolerate_pauses = tolerate_pauses,
                                               .address = find_address,
                                               .descriptor = descriptor,

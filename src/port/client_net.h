@@ -73,6 +73,8 @@ struct client_net_ops {
     // Returns an upper bound on the last bytes that `send` has accepted and that the client's
     // machine may not have. It is 0 once that machine has acknowledged everything.
     size_t (*unacknowledged)(const void *socket);
+    // Returns whether the client's machine has failed to answer what was last sent to it.
+    bool (*is_silent)(const void *socket);
     // Keeps the connection open even if the client reads nothing for a long time.
     void (*tolerate_pauses)(void *socket);
     // Returns the address of either end, or a zeroed address if it is no longer known.

@@ -2,6 +2,8 @@
 
 import concurrent.futures
 import contextlib
+import ctypes
+import signal
 import socket
 import struct
 
@@ -12,6 +14,13 @@ import daemons
 import ports
 
 LARGE = b"x" * 100_000  # exceeds the client's socket buffer, but not the node's
+SO_ATTACH_FILTER = 26
+
+
+def drop_all_packets(connection: socket.socket) -> None:
+    """Makes the connection behave as if its machine had lost power."""
+    return_zero = ctypes.create_string_buffer(struct.pack("HBBI", 0x06, 0, 0, 0))
+    connection.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HL", 1, ctypes.addressof(return_zero)))
 
 
 class Redelivery(cluster.ClusterTest):
@@ -47,6 +56,17 @@ class Redelivery(cluster.ClusterTest):
         client = self.client()
         self.assertEqual(cluster.wait_for("the element returns", lambda: client.blpop("broken", 5)), (b"broken", LARGE))
 
+    def pop_and_vanish(self, key: str) -> None:
+        """Pops an element for a worker that has vanished. After a subscription, TCP waits longest for it."""
+        client = self.client()
+        connection = self.enterContext(socket.create_connection(("127.0.0.1", self.ports[0]), cluster.ANSWER_SECONDS))
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        connection.sendall(f"AUTH {self.nodes.token}\nSUBSCRIBE c\nUNSUBSCRIBE c\nBLPOP {key} 0\n".encode())
+        cluster.wait_for("the worker blocks", lambda: client.info("clients")["blocked_clients"] == 1)
+        drop_all_packets(connection)
+        client.rpush(key, "job")
+        cluster.wait_for("the pop has run", lambda: not client.exists(key))
+
     def test_only_an_undelivered_element_returns(self) -> None:
         self.start(1)
         client = self.client()
@@ -56,6 +76,7 @@ class Redelivery(cluster.ClusterTest):
         self.pop_unread("quit", element=b"small", lines="LPOP {}\nQUIT")
         self.pop_unread("muted", element=b"small", lines="CLIENT REPLY OFF\nLPOP {}\nQUIT")
         self.pop_unread("slow")
+        self.pop_and_vanish("vanished")
         client.rpush("reset", *range(20))
         for number in range(20):  # Jedis closes with a reset, which discards a delayed acknowledgment
             with socket.create_connection(("127.0.0.1", self.ports[0]), cluster.ANSWER_SECONDS) as connection:
@@ -66,8 +87,8 @@ class Redelivery(cluster.ClusterTest):
                     with connection.makefile("rb") as replies:
                         self.assertEqual(replies.read(len(reply) + 2), f"{reply}\r\n".encode())
         self.await_timeouts()
-        self.assertEqual(client.keys(), [])
-        self.assertIn(b"\nbrusio_redis_returned_elements_total 1\n", self.nodes.client(1).ask("GET", "/metrics").body)
+        self.assertEqual(cluster.wait_for("the vanished worker's job returns", client.keys), [b"vanished"])
+        self.assertIn(b"\nbrusio_redis_returned_elements_total 2\n", self.nodes.client(1).ask("GET", "/metrics").body)
 
     def test_a_reply_in_the_socket_of_a_crashed_node_returns_unless_it_was_flushed(self) -> None:
         self.start(1)

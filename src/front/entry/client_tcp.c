@@ -259,6 +259,17 @@ static size_t unacknowledged(const void *self)
     return bytes > 0 && is_encrypted ? bytes + TLS_RECORD_BYTES_MAX : bytes;
 }
 
+// A client that does not read closes its window, and its machine answers the probes for it.
+static bool is_silent(const void *self)
+{
+    const struct tcp_socket *socket = self;
+    struct tcp_info info;
+    socklen_t length = sizeof info;
+    if (getsockopt(socket->stream.fd, IPPROTO_TCP, TCP_INFO, &info, &length) != 0)
+        return false; // a Unix domain socket
+    return info.tcpi_retransmits > 0 || info.tcpi_probes > 1;
+}
+
 static bool is_flushed(void *self)
 {
     const struct tcp_socket *socket = self;
@@ -277,7 +288,8 @@ static int descriptor(const void *self)
     return socket->stream.fd;
 }
 
-// Keepalive probes still detect a dead client.
+// Keepalive probes still detect a dead client that is idle. With unacknowledged data, only the
+// kernel's limit on retransmissions does, after about 15 minutes.
 static void tolerate_pauses(void *socket)
 {
     unsigned none = 0;
@@ -373,6 +385,7 @@ struct client_net client_tcp_port(struct client_tcp *tcp)
                                               .flush = flush,
                                               .is_flushed = is_flushed,
                                               .held = held,
+                                              .is_silent = is_silent,
                                               .tolerate_pauses = tolerate_pauses,
                                               .address = find_address,
                                               .descriptor = descriptor,
