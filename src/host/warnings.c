@@ -6,6 +6,7 @@
 #include "core/map/tolerance.h"
 #include "core/node/guest_requests.h"
 #include "core/node/health/readiness.h"
+#include "core/txn/pending_pop.h"
 #include "model/store_key.h"
 
 #include <stdio.h>
@@ -192,7 +193,7 @@ void warning_of_lost_record(const struct cluster_map *map, struct slice name,
         snprintf(out, WARNING_BYTES_MAX, "the key \"%s\" in keyspace '%s' is unreadable", shown,
                  place);
     else
-        snprintf(out, WARNING_BYTES_MAX,
-                 "a part of a collection in keyspace '%s', slot %u, is unreadable", place,
+        snprintf(out, WARNING_BYTES_MAX, "%s in keyspace '%s', slot %u, is unreadable",
+                 pending_pop_is_name(name) ? "a pending pop" : "a part of a collection", place,
                  store_key_slot(name));
 }

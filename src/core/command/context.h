@@ -10,7 +10,8 @@
 // The elements of pending pops that have timed out on this node.
 struct redelivery_counts {
     uint64_t returned;
-    uint64_t dropped; // because their key had another type
+    uint64_t dropped;      // because their key had another type
+    uint64_t damaged_pops; // whose number of elements is unknown
 };
 
 struct command_context {

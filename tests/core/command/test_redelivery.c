@@ -3,6 +3,7 @@
 #include "command_test.h"
 #include "core/executor/executor.h"
 #include "core/executor/pop_settlement.h"
+#include "model/value_type.h"
 
 enum { TIMEOUT_MS = PENDING_POP_TIMEOUT_MS + 1000 };
 
@@ -126,6 +127,39 @@ COMMAND_TEST(test_redelivery__elements_of_any_size_return)
     }
 }
 
+static void lose_part(struct pop_ticket ticket, uint8_t part)
+{
+    uint8_t name[13] = {SYSTEM_PENDING_POP};
+    struct store_key key;
+    struct record record;
+    put_be(name + 1, 8, ticket.series);
+    put_be(name + 9, 2, (uint16_t)~ticket.position);
+    put_be(name + 11, 2, part);
+    store_key_of(&key, 0, RECORD_SYSTEM, ticket.slot, slice_of(name, sizeof name));
+    struct txn *txn = memory_source_begin(&fixture.source);
+    assert_true(txn_stat(txn, store_key_slice(&key), &record));
+    txn_put(txn, store_key_slice(&key), &(struct record){.type = VALUE_LOST, .expiry_ms = 1});
+    assert_int_equal(txn_commit(txn), ERR_OK);
+}
+
+COMMAND_TEST(test_redelivery__a_damaged_pop_counts_once)
+{
+    enum { PARTS = 3 };
+    static const uint8_t zeros[600 << 10];
+    const struct slice push[] = {slice_of_text("rpush"), slice_of_text("l"),
+                                 slice_of(zeros, sizeof zeros)};
+    for (unsigned lost_parts = 1; lost_parts < 1 << PARTS; lost_parts++) {
+        assert_string_equal(run_arguments((struct arguments){push, 3}), ":1");
+        struct pop_ticket ticket = pop(1, "lpop l");
+        for (unsigned part = 0; part < PARTS; part++)
+            if ((lost_parts >> part & 1) != 0)
+                lose_part(ticket, (uint8_t)part);
+        time_out();
+        EXPECT("exists l", ":0");
+        assert_int_equal(executor_redeliveries(&fixture.executor)->damaged_pops, lost_parts);
+    }
+}
+
 COMMAND_TEST(test_redelivery__a_flush_ends_only_the_earlier_pops)
 {
     static const uint64_t delays_ms[] = {0, TIMEOUT_MS};
@@ -140,6 +174,7 @@ COMMAND_TEST(test_redelivery__a_flush_ends_only_the_earlier_pops)
         time_out();
         EXPECT("lpop l 2", "[new]");
     }
+    assert_int_equal(executor_redeliveries(&fixture.executor)->damaged_pops, 0);
 }
 
 COMMAND_TEST(test_redelivery__a_flush_with_a_prefix_ends_only_its_pops)

@@ -18,6 +18,10 @@ static void append_redeliveries(const struct resp *resp, struct buf *out)
                    "Total popped elements that this primary could not put back, because their key "
                    "had another type.",
                    (double)counts.dropped);
+    exposition_add(out, "brusio_redis_damaged_pops_total", EXPOSITION_COUNTER,
+                   "Total pending pops whose elements this primary could not put back, because "
+                   "no replica had an intact copy.",
+                   (double)counts.damaged_pops);
 }
 
 void redis_metrics_append(const struct resp *resp, struct buf *out)
