@@ -6,6 +6,7 @@ import ctypes
 import signal
 import socket
 import struct
+from collections.abc import Callable
 
 import redis  # type: ignore[import]
 
@@ -112,20 +113,41 @@ class Redelivery(cluster.ClusterTest):
             while True:
                 taken.append(int(client.blpop("jobs")[1]))
 
-    def test_planned_stops_neither_lose_nor_repeat_a_job(self) -> None:
+    def interrupt_workers(self, node: int, taken: list[int], step: Callable[[int], object]) -> None:
+        """Runs a step that ends the node's process while its workers are busy."""
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            goal = len(taken) + 50
+            workers = [pool.submit(self.work, node, taken) for _ in range(4)]
+            cluster.wait_for("jobs are taken", lambda: len(taken) >= goal)
+            step(node)
+            for worker in workers:
+                worker.result()
+
+    def stop_all(self, last: int) -> None:
+        for node in sorted(self.nodes.numbers(), key=lambda node: node == last):
+            self.nodes.send(node, signal.SIGTERM)
+        for node in self.nodes.numbers():
+            self.assertEqual(self.nodes.processes[node].wait(daemons.ENDS_SECONDS), 0)
+
+    def remove(self, node: int) -> None:
+        self.expect(self.nodes.client(1).ask("DELETE", f"/v1/nodes/{node}"), 202)
+        self.assertEqual(self.nodes.processes[node].wait(daemons.ENDS_SECONDS), 0)
+
+    def test_planned_steps_neither_lose_nor_repeat_a_job(self) -> None:
         self.start(3)
-        jobs = list(range(5000))
+        self.nodes.set_lease(cluster.DEFAULT_LEASE_MS)  # a restarted cluster waits for one lease
+        jobs = list(range(50_000))
         taken: list[int] = []
         self.client().rpush("jobs", *jobs)
         for node in self.nodes.numbers():
-            with concurrent.futures.ThreadPoolExecutor(4) as pool:
-                goal = min(len(taken) + 50, len(jobs))
-                workers = [pool.submit(self.work, node, taken) for _ in range(4)]
-                cluster.wait_for("jobs are taken", lambda goal=goal: len(taken) >= goal)
-                self.nodes.stop_node(node)
-                for worker in workers:
-                    worker.result()
+            self.interrupt_workers(node, taken, self.nodes.stop_node)
             self.nodes.restart(node)
             self.nodes.settle()
+        self.interrupt_workers(2, taken, self.stop_all)
+        for node in self.nodes.numbers():
+            self.nodes.spawn(node)
+        self.nodes.await_serving(*self.nodes.numbers())
+        self.nodes.settle()
+        self.interrupt_workers(3, taken, self.remove)
         self.await_timeouts()
         self.assertCountEqual(taken + [int(job) for job in self.client().lrange("jobs", 0, -1)], jobs)

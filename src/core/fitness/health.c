@@ -202,6 +202,21 @@ node_set health_changing_logs(const struct health *health, const struct cluster_
     return primaries;
 }
 
+bool health_delays_removals(const struct health *health, const struct cluster_map *map)
+{
+    node_set waiting = health_lacking_optimistic(health, map) | health_changing_logs(health, map);
+    return (waiting & health->reporting & cluster_map_settlers(map)) != 0;
+}
+
+node_set health_gateways(const struct health *health)
+{
+    node_set nodes = health->reporting;
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
+        if (!health->members[id].status.gateway.serves_clients)
+            nodes &= ~node_bit(id);
+    return nodes;
+}
+
 const struct stall_report *health_stall(const struct health *health,
                                         const struct optimistic_keyspace *keyspace)
 {

@@ -57,6 +57,13 @@ struct stall_report {
     bool has_lost_voters; // too few of the log's voters are still members
 };
 
+// What a member's Redis server needs before that member or another one leaves (rule 102).
+struct gateway_report {
+    bool serves_clients;      // the member must not be removed yet
+    bool is_stopping;         // it asks the others for permission to stop
+    node_set permitted_stops; // the stopping members that its pending pops do not need
+};
+
 struct status_report {
     enum room room;
     bool has_optimistic_data; // the member has synchronized with the others since it came up (R40)
@@ -66,6 +73,7 @@ struct status_report {
     struct stall_report stall;
     uint64_t sync_us; // the typical duration of a WAL fsync (core/node/sync_times.h); 0 if unknown
     uint64_t fetched_bytes; // by catch-ups since the process started
+    struct gateway_report gateway;
 };
 
 // A member's memory account (rule 90).
@@ -175,6 +183,13 @@ node_set health_lacking_optimistic(const struct health *health, const struct clu
 
 // Returns the primaries of first-wins keyspaces whose logs may still depend on former voters.
 node_set health_changing_logs(const struct health *health, const struct cluster_map *map);
+
+// Returns whether optimistic keyspaces may still need any leaving member, as a source of operations
+// or for its vote (rules R31 and R40).
+bool health_delays_removals(const struct health *health, const struct cluster_map *map);
+
+// Returns the members whose current reports say that they serve Redis clients.
+node_set health_gateways(const struct health *health);
 
 // Returns the current report of the keyspace's primary if its decisions are stalled, or else NULL.
 // The result is borrowed from `health`.

@@ -398,11 +398,21 @@ static struct wants_fate fate_of_members(const struct coordinator *coordinator,
     return fate;
 }
 
-// A leaving member may be needed as a source of operations, or for its vote (rules R31 and R40).
-static bool must_delay_removals(const struct health *health, const struct cluster_map *map)
+// Returns the members that must not be removed yet, if they are leaving.
+static node_set retained_members(const struct health *health, const struct cluster_map *map)
 {
-    node_set waiting = health_lacking_optimistic(health, map) | health_changing_logs(health, map);
-    return (waiting & health->reporting & cluster_map_settlers(map)) != 0;
+    if (health_delays_removals(health, map))
+        return ~(node_set)0;
+    return RULE(DRAIN_REMOVED) ? health_gateways(health) : 0;
+}
+
+static node_set leaving_members(const struct cluster_map *map)
+{
+    node_set nodes = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].leaving)
+            nodes |= node_bit(map->nodes[i].id);
+    return nodes;
 }
 
 void coordinator_watch(struct coordinator *coordinator, const struct agreement *agreement,
@@ -423,9 +433,10 @@ void coordinator_watch(struct coordinator *coordinator, const struct agreement *
     struct space_shortages shortages = health_space_shortages(&coordinator->health);
     coordinator->look |= memcmp(&shortages, &coordinator->shortages, sizeof shortages) != 0;
     coordinator->shortages = shortages;
-    bool delays_removals = must_delay_removals(&coordinator->health, &agreement->map);
-    coordinator->look |= coordinator->delays_removals && !delays_removals;
-    coordinator->delays_removals = delays_removals;
+    node_set retained = retained_members(&coordinator->health, &agreement->map);
+    node_set released = coordinator->retained & ~retained;
+    coordinator->look |= (released & leaving_members(&agreement->map)) != 0;
+    coordinator->retained = retained;
 }
 
 // --- proposing
@@ -524,8 +535,8 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
         effects_wake(effects, coordinator->proven_us);
     wants->fate = fate_with_requests(coordinator, &agreement->map, effects->now_us);
     wants->shortages = coordinator->shortages;
-    coordinator->delays_removals = must_delay_removals(&coordinator->health, &agreement->map);
-    wants->delays_removals = coordinator->delays_removals;
+    coordinator->retained = retained_members(&coordinator->health, &agreement->map);
+    wants->retained = coordinator->retained;
     wants->prefixes = &coordinator->prefixes;
     node_set holders = suspects_holders(&agreement->map, wants, wants->spared);
     add_down(&wants->fate, suspects_blockers(&agreement->map, wants, holders), DOWN_SILENT);

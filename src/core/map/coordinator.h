@@ -46,7 +46,7 @@ struct coordinator {
     struct backoff holds[NODES_MAX + 1];    // who fell often stays down for a while
     struct stuck_reports stuck;
     struct space_shortages shortages; // as they were last reported
-    bool delays_removals;             // see struct wants
+    node_set retained;                // see struct wants
     uint64_t repair_delay_us;
     struct prefixes prefixes; // what suspects have that nobody else surely has
     struct health health;     // the members' reports of broken links and slow disks

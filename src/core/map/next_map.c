@@ -410,8 +410,7 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
     progress.admissible = suspects_admissible(out, wants, progress.holders);
     next_members_admit(out, wants, &progress);
     next_members_set_zones(out, wants, &progress);
-    next_members_remove_drained(out, base, wants->delays_removals ? ~UINT64_C(0) : spared,
-                                &progress);
+    next_members_remove_drained(out, base, wants->retained | spared, &progress);
     drop_removed_preferences(out);
     raise_level(out);
     next_members_choose_voters(out, base, wants, &progress);

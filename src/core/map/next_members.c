@@ -286,6 +286,11 @@ static bool holds_slots(const struct cluster_map *map, node_id id)
     return false;
 }
 
+bool next_members_is_removable(const struct cluster_map *map, const struct map_node *node)
+{
+    return node->leaving && !node_set_has(map->voters, node->id) && !holds_slots(map, node->id);
+}
+
 // Removes the leaving nodes that hold no slots. A node that is a voter in the previous cluster map,
 // `base`, is removed only by a later cluster map (rule 4). The new voters decide that later map.
 // Their decision proves that they have stored the change of voters.

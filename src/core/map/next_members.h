@@ -46,6 +46,8 @@ void next_members_set_state(struct cluster_map *map, const struct change *change
 
 // Marks a node as leaving, so that its slots move to other nodes.
 void next_members_begin_removal(struct cluster_map *map, node_id id, struct progress *progress);
+// Returns whether a leaving member has given up its slots and its vote.
+bool next_members_is_removable(const struct cluster_map *map, const struct map_node *node);
 void next_members_remove_drained(struct cluster_map *map, const struct cluster_map *base,
                                  node_set spared, struct progress *progress);
 

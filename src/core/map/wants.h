@@ -95,8 +95,8 @@ struct wants {
     char zones[NODES_MAX + 1][ZONE_BYTES_MAX + 1]; // by node id, for the nodes in `zoned`
     // members that may not be learners. Never on the wire
     struct space_shortages shortages;
-    // Optimistic keyspaces still need the members that are leaving. Never on the wire
-    bool delays_removals;
+    // members that optimistic keyspaces or their own clients still need. Never on the wire
+    node_set retained;
     unsigned admit_count;
     struct want_admit admits[WANT_ADMITS_MAX];
     unsigned change_count;

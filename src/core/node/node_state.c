@@ -82,6 +82,11 @@ void node_hold_writes(struct node *node, uint64_t until_us)
     node->router.held_until_us = until_us;
 }
 
+void node_report_gateway(struct node *node, struct gateway_report report)
+{
+    node->health_reporter.status.gateway = report;
+}
+
 // Returns whether the replicas that have answered are known to suffice (rule 83).
 static bool can_resume(const struct node *node, const struct replica_set *set, node_set answered)
 {

@@ -53,7 +53,11 @@ static struct message_health_report make_message(const struct member_health *mem
                                           .stalled_by = member->status.stall.awaited,
                                           .has_lost_voters = member->status.stall.has_lost_voters,
                                           .sync_us = member->status.sync_us,
-                                          .fetched_bytes = member->status.fetched_bytes};
+                                          .fetched_bytes = member->status.fetched_bytes,
+                                          .serves_clients = member->status.gateway.serves_clients,
+                                          .is_stopping = member->status.gateway.is_stopping,
+                                          .permitted_stops =
+                                              member->status.gateway.permitted_stops};
 }
 
 static void record_state(struct health *health, node_id from,
@@ -80,7 +84,8 @@ static void record_state(struct health *health, node_id from,
         .stall = {message->stalled_log_epoch, (uint32_t)message->stalled_keyspace,
                   message->stalled_by, message->has_lost_voters},
         .sync_us = message->sync_us,
-        .fetched_bytes = message->fetched_bytes};
+        .fetched_bytes = message->fetched_bytes,
+        .gateway = {message->serves_clients, message->is_stopping, message->permitted_stops}};
 }
 
 static void record_latency(struct health_reporter *reporter, const struct map_node *from,
@@ -164,6 +169,9 @@ static bool has_news(const struct health_reporter *reporter, const struct member
            known->status.has_optimistic_data != status->has_optimistic_data ||
            known->status.log_voters != status->log_voters ||
            known->status.stall.log_epoch != status->stall.log_epoch ||
+           (known->status.gateway.serves_clients && !status->gateway.serves_clients) ||
+           known->status.gateway.is_stopping != status->gateway.is_stopping ||
+           known->status.gateway.permitted_stops != status->gateway.permitted_stops ||
            (known->status.sync_us == 0 && status->sync_us != 0);
 }
 
