@@ -162,6 +162,9 @@ void choices_draw(struct choices *choices, uint64_t seed)
         choices->of[CHOICE_MERGES] = 0;
     if (choices->of[CHOICE_WORKERS] == 0)
         choices->of[CHOICE_REDELIVERY] = 0;
+    // These replace the script's faults, and the workers have the checks for them.
+    if (choices->of[CHOICE_WORKERS] == 0 || choices->of[CHOICE_SINGLE_FAULTS] == 0)
+        choices->of[CHOICE_PLANNED_STEPS] = 0;
     // Each keyspace adds to the cost of an idle hour, and dozens would exceed a run's time limit.
     enum { IDLE_KEYSPACES_MAX = 4 };
     if (choices->of[CHOICE_IDLE_HOURS] != 0 && !choices->is_pinned[CHOICE_KEYSPACE_COUNT] &&

@@ -73,6 +73,7 @@
     X(HEAL_QUORUM, "heal-quorum", 40, 1, 1)                                                        \
     X(FEW_NODES, "few-nodes", 8, 1, 2)                                                             \
     X(SINGLE_FAULTS, "single-faults", 8, 1, 4)                                                     \
+    X(PLANNED_STEPS, "planned-steps", 30, 1, 1)                                                    \
     X(LIVENESS, "liveness", 3, 1, 5)                                                               \
     X(MINORITY, "minority", 12, 1, 9)                                                              \
     X(CRASHES, "crashes", 2, 1, 4)                                                                 \

@@ -11,6 +11,7 @@
 
 enum {
     DELAY_US_MAX = 200,
+    ACK_DELAY_US = 40 * 1000,
     THROTTLED_DELAY_US_MAX = 200 * 1000,
     SMALL_BUFFER_BYTES = 192,
     BUFFER_BYTES = 1 << 20,
@@ -47,7 +48,11 @@ struct client_connection {
     bool is_throttled;
     bool has_hung_up; // the client's close has arrived
     struct buf to_client;
-    size_t lost_bytes; // have left `to_client` after a close or a cut
+    size_t lost_bytes;    // have left `to_client` after a close or a cut
+    size_t prompt_bytes;  // at the start of `to_client`; they are acknowledged on arrival
+    size_t delayed_bytes; // have arrived, but are not acknowledged before `ack_us`
+    uint64_t ack_us;
+    bool is_reset;
     bool is_cut;
     bool awaits_room; // the server has found `to_client` full
 };
@@ -89,6 +94,24 @@ static void make_ready(struct client_connection *connection)
         list_append(&connection->net->ready, &connection->queue_link);
 }
 
+static size_t unacknowledged_arrivals(const struct client_connection *connection)
+{
+    return timeline_now_us(connection->net->timeline) < connection->ack_us
+               ? connection->delayed_bytes
+               : 0;
+}
+
+static void deliver_to_client(struct client_connection *connection, size_t length)
+{
+    bool is_prompt = connection->prompt_bytes > 0;
+    connection->prompt_bytes -=
+        length < connection->prompt_bytes ? length : connection->prompt_bytes;
+    connection->delayed_bytes = is_prompt ? 0 : unacknowledged_arrivals(connection) + length;
+    if (connection->delayed_bytes == length)
+        connection->ack_us = timeline_now_us(connection->net->timeline) + ACK_DELAY_US;
+    connection->receive(connection->context, slice_of(connection->to_client.bytes, length));
+}
+
 static void transfer(void *context, void *argument)
 {
     struct client_connection *connection = context;
@@ -105,7 +128,7 @@ static void transfer(void *context, void *argument)
     connection->has_hung_up =
         connection->receive == NULL && connection->arrived == connection->to_server.length;
     if (delivered > 0 && connection->receive != NULL && !connection->is_cut)
-        connection->receive(connection->context, slice_of(connection->to_client.bytes, delivered));
+        deliver_to_client(connection, delivered);
     else
         connection->lost_bytes += delivered;
     if (delivered > 0)
@@ -135,6 +158,8 @@ static struct socket_transfer receive_bytes(void *socket, void *into, size_t roo
 {
     struct client_connection *connection = socket;
     size_t length = cut(connection->net, connection->arrived < room ? connection->arrived : room);
+    if (connection->has_hung_up && connection->is_reset)
+        return (struct socket_transfer){0, SOCKET_FAILED};
     if (length == 0)
         return (struct socket_transfer){0, connection->has_hung_up ? SOCKET_ENDED : SOCKET_BLOCKED};
     memcpy(into, connection->to_server.bytes, length);
@@ -156,6 +181,14 @@ static struct socket_transfer send_bytes(void *socket, struct slice bytes)
     return (struct socket_transfer){length, length > 0 ? SOCKET_READY : SOCKET_BLOCKED};
 }
 
+static struct socket_transfer send_for_ack(void *socket, struct slice bytes)
+{
+    struct client_connection *connection = socket;
+    struct socket_transfer sent = send_bytes(socket, bytes);
+    connection->prompt_bytes = connection->to_client.length;
+    return sent;
+}
+
 static size_t unread(const void *socket)
 {
     const struct client_connection *connection = socket;
@@ -165,7 +198,8 @@ static size_t unread(const void *socket)
 static size_t unacknowledged(const void *socket)
 {
     const struct client_connection *connection = socket;
-    return connection->lost_bytes + connection->to_client.length;
+    return unacknowledged_arrivals(connection) + connection->lost_bytes +
+           connection->to_client.length;
 }
 
 static bool is_silent(const void *socket)
@@ -303,6 +337,7 @@ struct client_net client_net_sim_port(struct client_net_sim *net)
                                               .start = start,
                                               .receive = receive_bytes,
                                               .send = send_bytes,
+                                              .send_for_ack = send_for_ack,
                                               .unread = unread,
                                               .unacknowledged = unacknowledged,
                                               .is_silent = is_silent,
@@ -356,6 +391,7 @@ void client_connection_send(struct client_connection *connection, struct slice b
     buf_append_slice(&connection->to_server, bytes);
     CHECK(!connection->to_server.overflown);
     connection->is_one_segment = is_one_segment;
+    connection->delayed_bytes = 0;
     schedule(connection);
 }
 
@@ -373,5 +409,13 @@ void client_connection_cut(struct client_connection *connection)
 void client_connection_close(struct client_connection *connection)
 {
     connection->receive = NULL;
+    connection->delayed_bytes = 0;
     schedule(connection);
+}
+
+void client_connection_reset(struct client_connection *connection)
+{
+    connection->lost_bytes += unacknowledged_arrivals(connection);
+    connection->is_reset = true;
+    client_connection_close(connection);
 }

@@ -2,7 +2,7 @@
 //
 // Bytes arrive in order, but are cut at random places in both directions. Reads and writes are
 // often short, and some sockets have a small send buffer. Bytes that were sent before a close still
-// arrive.
+// arrive. Like Linux, a client's machine delays its acknowledgments, except after `send_for_ack`.
 #ifndef BRUSIO_SIM_PORTS_CLIENT_NET_SIM_H
 #define BRUSIO_SIM_PORTS_CLIENT_NET_SIM_H
 
@@ -40,6 +40,8 @@ void client_connection_send(struct client_connection *connection, struct slice b
 void client_connection_throttle(struct client_connection *connection);
 // Closes the client's end. No further callback follows.
 void client_connection_close(struct client_connection *connection);
+// Like client_connection_close, but a delayed acknowledgment is never sent.
+void client_connection_reset(struct client_connection *connection);
 // From now on, no byte reaches the client, and none is acknowledged. The server is not notified.
 void client_connection_cut(struct client_connection *connection);
 

@@ -122,6 +122,7 @@ struct scripted_run *scripted_run_open(struct cluster_sim *cluster, struct workl
                                  .cluster = cluster,
                                  .workloads = workloads,
                                  .variant = choices->of[(*kind)->choice] - 1,
+                                 .has_planned_steps = choices->of[CHOICE_PLANNED_STEPS] != 0,
                                  .fault = "no fault"};
     rng_init(&run->rng, choice_seed(run->kind->choice, seed));
     run->node_count = 3 + (unsigned)rng_below(&run->rng, 3);

@@ -15,6 +15,7 @@ struct scripted_run {
     struct rng rng;
     unsigned variant; // the value of the script's choice, minus 1
     unsigned node_count;
+    bool has_planned_steps;
     bool ends_run;     // the script loses or damages data, and makes the final checks itself
     const char *fault; // a static string that names the last fault
     char outcome[128]; // for --verbose; may be empty

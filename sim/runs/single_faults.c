@@ -10,8 +10,8 @@
 enum { SINGLE_ROUNDS = 4, HANDOVERS = 8, RETURN_US_MAX = 30 * 1000 * 1000 };
 
 // Each variant draws from its own faults. With SHARDS, the shards split just before each fault.
-// With CLOCKS, the victim's wall clock is set wrong.
-enum variant { PROCESSES, CONNECTIONS, SHARDS, CLOCKS };
+// With CLOCKS, the victim's wall clock is set wrong. PLANNED has only an operator's steps.
+enum variant { PROCESSES, CONNECTIONS, SHARDS, CLOCKS, PLANNED };
 
 struct single_run {
     struct scripted_run script;
@@ -55,6 +55,35 @@ static void single_crash(struct single_run *run)
 static void shut_down(struct single_run *run)
 {
     scripted_run_shut_down(&run->script, run->victim);
+}
+
+// The node then joins again, with empty stores.
+static void remove_node(struct single_run *run)
+{
+    node_id id = sim_node_status(run->victim).self;
+    struct sim_node *other = cluster_sim_other(run->script.cluster, run->victim->index);
+    const struct change change = {.kind = CHANGE_REMOVE, .node = id};
+    run->victim->leaves = true;
+    cluster_sim_request(other, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
+                        on_changed, run->script.cluster);
+    scripted_run_await_exit(&run->script, run->victim);
+}
+
+// Only pending pops make a stopping node wait for the others' clients, whose writes can otherwise
+// have an unknown outcome.
+static void shut_down_all(struct single_run *run)
+{
+    static const unsigned gaps_ms[] = {0, 20, 1500};
+    struct cluster_sim *cluster = run->script.cluster;
+    unsigned gap_ms = gaps_ms[single_draw(run, 3)];
+    if (!cluster->redelivers)
+        cluster->disturbance = DISTURBANCE_ANY;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        sim_node_shut_down(&cluster->nodes[(run->victim->index + i) % cluster->node_count]);
+        scripted_run_wait(&run->script, 0, gap_ms);
+    }
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        scripted_run_await_exit(&run->script, &cluster->nodes[i]);
 }
 
 static void pause_node(struct single_run *run)
@@ -159,10 +188,12 @@ static const struct single_fault {
     const char *name;
     void (*inject)(struct single_run *run);
     enum disturbance disturbance;
-    unsigned weights[CLOCKS + 1]; // by variant, out of 6
+    unsigned weights[PLANNED + 1]; // by variant, out of 6
 } faults[] = {
     {"a crash", single_crash, DISTURBANCE_CRASH, {2, 1, 1, 2}},
     {"a planned stop", shut_down, DISTURBANCE_STOP, {1, 1, 1, 1}},
+    {"a removal", remove_node, DISTURBANCE_STOP, {[PLANNED] = 3}},
+    {"a planned stop of all nodes", shut_down_all, DISTURBANCE_STOP, {[PLANNED] = 3}},
     {"a pause", pause_node, DISTURBANCE_PAUSE, {1, 1, 1, 0}},
     {"a planned stop during a long step",
      shut_down_beside_long_step,
@@ -239,6 +270,8 @@ static void run_single_round(struct single_run *run, const struct single_fault *
 static void single_prepare(struct scripted_run *script)
 {
     script->cluster->has_redis = true;
+    if (script->has_planned_steps)
+        script->variant = PLANNED;
     if (script->variant == CONNECTIONS || script->variant == SHARDS)
         script->cluster->primaries = script->variant == SHARDS ? PRIMARIES_SPREAD : PRIMARIES_ONE;
 }

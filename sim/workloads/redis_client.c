@@ -97,7 +97,10 @@ void redis_client_disconnect(struct redis_client *client)
 {
     if (client->connection == NULL)
         return;
-    client_connection_close(client->connection);
+    if (client->closes_with_reset)
+        client_connection_reset(client->connection);
+    else
+        client_connection_close(client->connection);
     end_connection(client);
 }
 
@@ -146,7 +149,8 @@ struct redis_client *redis_client_temporary(struct sim_node *node, redis_replies
 
 void redis_client_add_arguments(struct redis_client *client, struct arguments arguments)
 {
-    if (client->awaited++ == 0)
+    client->awaited++;
+    if (client->out.bytes.length == 0)
         writer_init(&client->out);
     writer_array(&client->out, arguments.count);
     for (size_t i = 0; i < arguments.count; i++)

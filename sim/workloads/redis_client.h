@@ -22,6 +22,7 @@ struct redis_client {
     void (*on_push)(void *context, struct slice message);
     void *context;
     bool sends_one_segment; // see client_connection_send
+    bool closes_with_reset;
 
     void *allocation; // of a temporary client, and otherwise NULL
     struct client_connection *connection;
@@ -40,7 +41,8 @@ void redis_client_add_arguments(struct redis_client *client, struct arguments ar
 // Adds commands to the pipeline. Semicolons separate commands, and spaces separate arguments.
 void redis_client_add(struct redis_client *client, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-// Sends the pipeline. `on_replies` runs once, possibly before this function returns.
+// Sends the pipeline. `on_replies` runs once, possibly before this function returns. Commands that
+// are added and sent before then extend the pipeline.
 void redis_client_send(struct redis_client *client);
 // Closes the connection, if there is one, with the same callbacks as if the server had closed it.
 void redis_client_disconnect(struct redis_client *client);

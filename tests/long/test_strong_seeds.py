@@ -140,6 +140,18 @@ class Jobs(seeds.SeedsTest):
     def test_an_early_or_missing_confirmation_is_found(self) -> None:
         self.assert_found("await-pop-ack", "was acknowledged and is lost", "--with", "redelivery")
         self.assert_found("drain-pops", "was delivered twice", "--with", "redelivery")
+        self.assert_found("prompt-ack", "was delivered twice", "--with", "redelivery")
+
+    def test_removals_and_stops_of_all_nodes_repeat_no_job(self) -> None:
+        self.run_all(seeds.FAST, 1, 6, "--with", "planned-steps,redelivery")
+
+    def test_removals_lose_no_job_without_redelivery(self) -> None:
+        self.run_all(seeds.FAST, 1, 4, "--with", "planned-steps")
+
+    @seeds.needs_mutants
+    def test_a_step_that_does_not_wait_for_the_clients_is_found(self) -> None:
+        self.assert_found("await-permits", "all nodes: job", "--with", "planned-steps,redelivery")
+        self.assert_found("drain-removed", "a removal: job", "--with", "planned-steps,redelivery")
 
 
 class Expiry(seeds.SeedsTest):
