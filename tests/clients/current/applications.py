@@ -35,9 +35,13 @@ def python(name, *arguments):
     return [sys.executable, "-B", SOURCES / "python" / name, *arguments]
 
 
-def all_commands(setups):
+def java(name: str, *arguments: str) -> list[str]:
     classes = f"{INSTALLED}/java/classes:{(INSTALLED / 'java/classpath').read_text()}"
-    return [["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes, "clients.Main", *setups],
+    return ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes, f"clients.{name}", *arguments]
+
+
+def all_commands(setups):
+    return [java("Main", *setups),
             [INSTALLED / "go-clients", *setups],
             python("redis_workloads.py", *setups),
             *(python("celery_workloads.py", part, setup)
