@@ -27,6 +27,8 @@ PORT = 6379
 START_SECONDS = 120
 # The outage is below 5 s on a quiet machine. Tests share a loaded one.
 OUTAGE_SECONDS_MAX = 15
+# Celery drops a task that it could not store, and a reply that it had not read when it closed its connection.
+CELERY_LOSSES_PER_FAILURE_MAX = 2
 SPIN = "local stop = os.clock() + ARGV[1] while os.clock() < stop do end return redis.call('incr', 'runs')"
 APPLICATIONS = os.path.join(cluster.ROOT, "tests", "clients", "failover")
 HAS_ALL = (importlib.util.find_spec("celery") and shutil.which("sidekiq") and shutil.which("haproxy")
@@ -43,6 +45,7 @@ def end_group(process):
 class Failover(cluster.ClusterTest):
     def prepare_nodes(self, cleanups, *options):
         self.added, self.arrived, self.finished, self.output = {}, set(), {}, []
+        self.programs: list[tuple[str, subprocess.Popen[str]]] = []
         try:
             self.network = namespaces.Network(3)
         except namespaces.Impossible as why:
@@ -63,6 +66,7 @@ class Failover(cluster.ClusterTest):
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                    env={**os.environ, **environment}, text=True, start_new_session=True)
         cleanups.callback(end_group, process)
+        self.programs.append((name, process))
 
         def follow():
             with process.stdout:
@@ -153,8 +157,13 @@ class Failover(cluster.ClusterTest):
 
     def await_progress(self):
         goals = {name: len(self.finished.get(name, ())) + 10 for name in ("Celery, sentinel", "Sidekiq, sentinel")}
-        cluster.wait_for("the workers finish jobs", lambda: all(len(self.finished.get(name, ())) >= goal
-                                                                for name, goal in goals.items()), START_SECONDS)
+
+        def has_progressed() -> bool:
+            exited = [name for name, process in self.programs if process.poll() is not None]
+            self.assertEqual(exited, [], "".join(self.output[-200:]))
+            return all(len(self.finished.get(name, ())) >= goal for name, goal in goals.items())
+
+        cluster.wait_for("the workers finish jobs", has_progressed, START_SECONDS)
 
     def connect(self):
         return redis.Redis(self.network.host(1), PORT, password=self.nodes.token, socket_timeout=60)
@@ -177,14 +186,18 @@ class Failover(cluster.ClusterTest):
     def not_run(self, name, jobs):
         return jobs - {added for _, added in self.finished[name]}
 
-    def print_outcomes(self, accepted):
+    def count_lost(self, accepted: dict[str, set[float]]) -> dict[str, int]:
+        """Returns how many jobs of each application have neither run nor are stored, and prints all outcomes."""
         with self.connect() as client:
             stored = repr([client.hvals("unacked"), client.lrange("celery-sentinel", 0, -1)])
+        lost = {}
         for name, jobs in accepted.items():
             runs = [added for _, added in self.finished[name]]
             are_stored = [f"({job},)" in stored for job in self.not_run(name, jobs)]
+            lost[name] = are_stored.count(False)
             print(f"{name}: {len(jobs)} jobs, {len(runs) - len(set(runs))} repeated, {are_stored.count(True)} still "
-                  f"stored, {are_stored.count(False)} neither run nor stored")
+                  f"stored, {lost[name]} neither run nor stored")
+        return lost
 
     def test_every_job_reaches_a_worker_with_redelivery(self):
         def missing():
@@ -192,7 +205,7 @@ class Failover(cluster.ClusterTest):
 
         failures = ["kill"] * int(os.environ.get("BRUSIO_KILLS", 2)) + ["cut"] * int(os.environ.get("BRUSIO_CUTS", 1))
         with contextlib.ExitStack() as cleanups:
-            self.prepare_nodes(cleanups, "--pops", "redeliver")
+            self.prepare_nodes(cleanups, "--pops", "redeliver", "--redis-outage", "close")
             disks = slow_disks.SlowDisks(self.nodes, delay_ms=2)
             for node in self.nodes.numbers():
                 disks.set_slow(node)
@@ -208,8 +221,9 @@ class Failover(cluster.ClusterTest):
             with contextlib.suppress(AssertionError):
                 cluster.wait_for("all jobs have arrived", lambda: not missing(), START_SECONDS)
             self.await_progress()
-            self.print_outcomes(accepted)
+            lost = self.count_lost(accepted)
             self.assertEqual(missing(), {}, "".join(self.output[-200:]))
+            self.assertLessEqual(lost["Celery, sentinel"], CELERY_LOSSES_PER_FAILURE_MAX * len(failures))
 
     def test_job_queues_resume(self):
         for failure in os.environ.get("BRUSIO_FAILURES", "cut").split():
