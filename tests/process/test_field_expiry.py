@@ -35,7 +35,7 @@ def transcribe(server: Server, line: str) -> str:
 
 
 def record(server: Server) -> None:
-    _, calls = Generator(FAMILY, list(FAMILIES.values()), (8, 8)).round("recording", RECORDED_COMMANDS)
+    _, calls = Generator(FAMILY, list(FAMILIES.values()), (8, 8), {}).round("recording", RECORDED_COMMANDS)
     with open(RECORDING, "w", encoding="ascii") as file:
         for call in [Call([b"MSET", b"string1", b"1", b"string2", b"2"]), *calls]:
             file.write(transcribe(server, str(call)))

@@ -15,6 +15,7 @@ import cluster
 import ports
 import redis_servers
 import test_redis_replies
+from differential import valkey
 from differential.comparison import MODES, Comparison, Server
 from differential.connection import Connection
 from differential.families import FAMILIES
@@ -36,6 +37,7 @@ class DifferentialTest(cluster.ClusterTest):
     ARGUMENTS = ("--durability", "interval", "--redis-port", ports.redis_block())
     redis_port: int
     version: tuple[int, ...]
+    is_valkey: bool
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -55,6 +57,7 @@ class DifferentialTest(cluster.ClusterTest):
         info = connection.require(b"INFO", b"server")
         version = re.search(rb"valkey_version:([\d.]+)", info) or re.search(rb"redis_version:([\d.]+)", info)
         cls.version = tuple(map(int, version.group(1).split(b".")))
+        cls.is_valkey = b"valkey_version:" in info
         connection.close()
 
     def connect(self, protocol: int) -> Comparison:
@@ -62,7 +65,7 @@ class DifferentialTest(cluster.ClusterTest):
         self.addCleanup(redis.close)
         brusio = Server(self.cluster.described[0]["redis_port"], self.cluster.token, protocol)
         self.addCleanup(brusio.close)
-        return Comparison(redis, brusio, list(FAMILIES.values()), self.version, protocol)
+        return Comparison(redis, brusio, list(FAMILIES.values()), self.version, self.is_valkey, protocol)
 
     def command_names(self) -> set[str]:
         connection = Connection(self.cluster.described[0]["redis_port"], self.cluster.token, 2)
@@ -70,7 +73,8 @@ class DifferentialTest(cluster.ClusterTest):
         return {entry[1][1:].decode().upper() for entry in connection.require(b"COMMAND")[1:]}
 
     def compare_family(self, name: str) -> None:
-        generator = Generator(FAMILIES[name], list(FAMILIES.values()), self.version)
+        generator = Generator(FAMILIES[name], list(FAMILIES.values()), self.version,
+                              valkey.REPLACED_WORDS if self.is_valkey else {})
         reports: dict[str, str] = {}
         for protocol in (2, 3):
             comparison = self.connect(protocol)

@@ -5,6 +5,7 @@ import dataclasses
 import os
 import re
 
+from . import valkey
 from .connection import Connection, is_error
 from .grammar import Call, Family, Reply, Words
 from .replies import sign, unordered
@@ -104,12 +105,15 @@ class Server:
 
 class Comparison:
     def __init__(self, redis: Server, brusio: Server, families: list[Family], version: tuple[int, ...],
-                 protocol: int) -> None:
+                 is_valkey: bool, protocol: int) -> None:
         self.servers = (redis, brusio)
+        self.is_valkey = is_valkey
         self.protocol = protocol
         self.readers = {f"+{family.type}".encode(): family.read for family in families}
         self.differences = [difference for family in families for difference in family.differences
                             if difference.since <= version and (difference.until is None or version < difference.until)]
+        if is_valkey:
+            self.differences += valkey.DIFFERENCES
 
     def is_accepted(self, mismatch: Mismatch, mode: str) -> bool:
         return any(difference.mode in (None, mode)
@@ -118,10 +122,14 @@ class Comparison:
                    and re.search(difference.brusio, repr(mismatch.brusio)) for difference in self.differences)
 
     def compare_replies(self, calls: list[Call], mode: str) -> Mismatch | None:
-        replies = [MODES[mode](server.client, calls, self.protocol) for server in self.servers]
+        # Valkey 9.1.0 can stop replying in a pipeline of over 16 KiB with blocking commands, so only Brusio gets one.
+        modes = ("alone" if self.is_valkey and mode == "pipelined" else mode, mode)
+        replies = [MODES[name](server.client, calls, self.protocol) for name, server in zip(modes, self.servers)]
         for call, *pair in zip(calls, *replies, strict=True):
             if call.normalize is not None and not any(map(is_error, pair)):
                 pair = [call.normalize(reply, call.words) for reply in pair]
+            if self.is_valkey:
+                pair = [valkey.normalized(reply) for reply in pair]
             if pair[0] != pair[1]:
                 return Mismatch(call.words[0].decode().upper(), str(call), *pair)
         return None

@@ -27,6 +27,7 @@ FOREIGN_KEY_SHARE = 0.08
 # None of these is a short TTL or a long timeout, which would make a run depend on timing.
 INVALID_WORDS = [b"x", b"", b"-1", b"1x", b"99999999999999999999", b"nan"]
 INT64_MAX = 2 ** 63 - 1
+NEVER = (INT64_MAX,)  # a version that no server has
 
 COMMON_POOLS: dict[str, Pool] = {
     "value": ["a", "b", "hello", "", "0", "7", "-3", "10", b"\x00\xff\r\n", "v" * 200, "w" * 3000],
@@ -158,8 +159,10 @@ def parse(syntax: str) -> Producer:
 class Generator:
     """Produces the commands of one family. `families` supplies the keys of the other types."""
 
-    def __init__(self, family: Family, families: list[Family], version: tuple[int, ...]) -> None:
+    def __init__(self, family: Family, families: list[Family], version: tuple[int, ...],
+                 replaced_words: dict[bytes, bytes]) -> None:
         self.rng = random.Random()
+        self.replaced_words = replaced_words
         self.typed = {other.type: other for other in families if other.type is not None}
         self.commands = [command for command in family.commands
                          if command.since <= version and not (9,) <= version < command.valkey_since]
@@ -178,7 +181,8 @@ class Generator:
             return f"{name}{self.rng.choice((1, 1, 2, 2, 3))}".encode()
         pool = self.pools[name]
         word = pool(self.rng) if callable(pool) else self.rng.choice(pool)
-        return word if isinstance(word, bytes) else str(word).encode()
+        encoded = word if isinstance(word, bytes) else str(word).encode()
+        return self.replaced_words.get(encoded, encoded)
 
     def expand(self, syntax: str, arguments: typing.Sequence[bytes] = ()) -> Words:
         if syntax not in self.producers:

@@ -1,6 +1,6 @@
 """The TTLs of hash fields. For older servers, test_field_expiry.py replays a recording of this family."""
 
-from ..grammar import INT64_MAX, Command, Difference, Family, Reply, Words
+from ..grammar import INT64_MAX, NEVER, Command, Difference, Family, Reply, Words
 from ..replies import sign, unordered_pairs
 
 FIXED_SECONDS = 4_000_000_000
@@ -40,7 +40,8 @@ FAMILY = Family(
         Command(f"HPEXPIRE <hash> <field-ttl> [NX | XX] {FIELDS}", since=(7, 4)),
         Command(f"HEXPIREAT <hash> <field-time> [NX | XX | GT | LT] {FIELDS}", 2, since=(7, 4)),
         Command(f"HPEXPIREAT <hash> <field-time-ms> [NX | XX | GT | LT] {FIELDS}", 3, since=(7, 4)),
-        Command(f"HPEXPIREAT <hash> <field-time-ms> [GT | LT] {FIELDS} (GT | LT | {FIELDS})", since=(8, 8)),
+        Command(f"HPEXPIREAT <hash> <field-time-ms> [GT | LT] {FIELDS} (GT | LT | {FIELDS})", since=(8, 8),
+                valkey_since=NEVER),
         Command(f"HPERSIST <hash> {FIELDS}", since=(7, 4)),
         Command(f"HTTL <hash> {FIELDS}", normalize=signs, since=(7, 4)),
         Command(f"HPTTL <hash> {FIELDS}", normalize=signs, since=(7, 4)),
@@ -48,9 +49,9 @@ FAMILY = Family(
         Command(f"HPEXPIRETIME <hash> {FIELDS}", 3, normalize=fixed_times, since=(7, 4)),
         Command(f"HGETDEL <hash> {FIELDS}", since=(8,)),
         Command(f"HGETEX <hash> [{TIME} | PERSIST] {FIELDS}", 2, since=(8,)),
-        Command(f"HGETEX <hash> [PERSIST] {FIELDS} ({TIME} | KEEPTTL)", 0.5, since=(8, 8)),
+        Command(f"HGETEX <hash> [PERSIST] {FIELDS} ({TIME} | KEEPTTL)", 0.5, since=(8, 8), valkey_since=NEVER),
         Command(f"HSETEX <hash> [FNX | FXX] [{TIME} | KEEPTTL] {PAIRS}", 4, since=(8,)),
-        Command(f"HSETEX <hash> [FNX | KEEPTTL] {PAIRS} ({TIME} | FXX | PERSIST)", since=(8, 8)),
+        Command(f"HSETEX <hash> [FNX | KEEPTTL] {PAIRS} ({TIME} | FXX | PERSIST)", since=(8, 8), valkey_since=NEVER),
     ],
     differences=[
         Difference("The errors were reworded", "^H(P?EXPIRE(AT)?|[GS]ETEX) ", redis="-ERR", brusio="-ERR",

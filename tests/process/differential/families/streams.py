@@ -79,7 +79,7 @@ FAMILY = Family(
     commands=[
         Command("XADD <stream> [NOMKSTREAM] <new-id> (<member> <value>)...", 6),
         Command(f"XADD <stream> ({TRIM}) [NOMKSTREAM | LIMIT <count> | MAXLEN 5] <new-id> <member> <value>", 2),
-        Command("XADD scratch * <member> <value>", 0.3, normalize=shape, then=("XLEN scratch", "DEL scratch")),
+        Command("XADD scratch * <member> <value>", 0.3, normalize=shape, then=("XLEN $1", "DEL $1")),
         Command(f"XADD scratch ({LAST_ID} | 5-{2 ** 64 - 1}) a 1", 0.3,
                 then=("XADD scratch (5-* | 6-*) a 2", "DEL scratch")),
         Command(f"XTRIM <stream> ({TRIM}) [LIMIT <count>]"),
