@@ -165,7 +165,7 @@ function usePlot(data, onHover) {
 }
 
 /**
- * The legend and the remark below the plot describe the time under the pointer, or else the newest sample.
+ * The legend and the remark above the axis describe the time under the pointer, or else the newest sample.
  * @param {ChartData & {title: string}} props
  */
 export function Chart({ title, times, lines, format, marks, remarks }) {
@@ -181,7 +181,7 @@ export function Chart({ title, times, lines, format, marks, remarks }) {
     return html`<figure class="card">
         <figcaption class="row headline"><h3>${title}</h3>${hovered !== null && html`<small class="quiet">${new Date(times[at] * 1000).toLocaleTimeString()}</small>`}</figcaption>
         <ul class="row">${legend}</ul>
+        <div class="caution coverage">${remarks[at]}</div>
         <div ref=${ref} class="plot" aria-hidden="true"></div>
-        ${remarks.some(Boolean) && html`<small class="caution coverage">${remarks[at]}</small>`}
     </figure>`;
 }

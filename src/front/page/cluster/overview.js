@@ -44,6 +44,13 @@ const shown = (value, format) => (Number.isFinite(value) ? format(value) : "–"
 /** @param {number} rate */
 const perSecond = (rate) => `${rounded(rate)}/s`;
 
+/**
+ * A card has room for seven digits.
+ * @param {number} number
+ */
+const fitted = (number) =>
+    number < 1e7 ? exact(number) : number.toLocaleString("en", { notation: "compact", maximumFractionDigits: 1 });
+
 /** @param {{timeline: Timeline}} props */
 function Figures({ timeline }) {
     const { keys, expiring } = useKeyCounts(timeline);
@@ -70,7 +77,7 @@ function Figures({ timeline }) {
             ${note && html`<small class="quiet">${note}</small>`}${caution && html`<small class="caution">${caution}</small>`}</dd></div>`;
     // INFO counts only the keyspaces that the token can read completely.
     return html`<dl class="cards figures">${figures.map((figure) => card(figure, remark))}
-        ${!prefix && card(["Keys", shown(keys, exact), `with a TTL: ${shown(expiring, exact)}`])}</dl>`;
+        ${!prefix && card(["Keys", shown(keys, fitted), `with a TTL: ${shown(expiring, fitted)}`])}</dl>`;
 }
 
 /** @param {{cluster: ClusterState}} props */
