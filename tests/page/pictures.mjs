@@ -87,11 +87,17 @@ test("the links of three friends, and a phone without a network", async () => {
     await withPage(`${here}/#token=${marta}`, shootLinks, { viewport: { width: 1100, height: 760 } });
 
     let isOffline = false;
-    const intercept = (response, next) => (isOffline ? response.destroy() : next());
+    const responses = [];
+    const intercept = (response, next) => {
+        responses.push(response);
+        if (isOffline) response.destroy();
+        else next();
+    };
     const shootPhone = async (page) => {
         await until(async () => (await storedIn(page)).texts.length === 4);
         await openThread(page, BOOK);
         isOffline = true;
+        for (const response of responses) response.destroy(); // ends the event stream
         await page.getByText(/^Offline\./).waitFor();
         await page.getByLabel("Your note").fill("Read chapter two on the train.");
         await button(page, "Post").click();
