@@ -10,7 +10,7 @@ import ports
 import test_redis
 
 NODES = 3
-CACHE_BYTES = 4 << 20
+CACHE_BYTES = (4 << 20) * 15 // 16  # a quarter of --memory, without the pool of freed blocks
 
 
 class PageDeltasTest(cluster.ClusterTest):
