@@ -14,7 +14,7 @@
 
 #include <stdlib.h>
 
-enum { LONG_US = 1000 * 1000, BACKLOG_REQUESTS_MAX = 4 };
+enum { LONG_US = 1000 * 1000, BACKLOG_REQUESTS_MAX = 4, FAST_BUDGET_BYTES = 128 << 10 };
 
 static void end_upload(struct guest_sync *sync)
 {
@@ -357,6 +357,15 @@ static bool ask_push(struct guest_sync *sync, struct guest_local *local,
     return has_request;
 }
 
+// A fast line fills the backlog, so that the member has work while the device downloads the
+// decisions. A slow line is busy anyway, and further requests would only delay the outcomes.
+static bool has_sent_enough(const struct guest_backlog_upload *backlog, size_t budget_bytes)
+{
+    if (budget_bytes >= FAST_BUDGET_BYTES)
+        return false;
+    return backlog->requests >= (budget_bytes > GUEST_BUDGET_BYTES_MIN ? BACKLOG_REQUESTS_MAX : 1);
+}
+
 // Sends the writes that wait in the queue ahead of their turn (rule R49). The member's next change
 // starts another synchronization.
 static bool ask_backlog(struct guest_sync *sync, struct space *space, struct buf *request)
@@ -368,11 +377,9 @@ static bool ask_backlog(struct guest_sync *sync, struct space *space, struct buf
                                                .bytes_max = budget < room ? budget : room};
     // A full disk makes every download fail. Any other failure would affect these writes too.
     bool is_promising = !sync->was_paused && (sync->outcome == GUEST_ACCEPTED || space->room_low);
-    // A slow line is busy anyway, so further requests would only delay the outcomes.
-    uint32_t requests_max = budget > GUEST_BUDGET_BYTES_MIN ? BACKLOG_REQUESTS_MAX : 1;
     struct guest_batch batch;
     if (!backlog->is_supported || backlog->is_held || backlog->position == 0 || !is_promising ||
-        backlog->requests >= requests_max)
+        has_sent_enough(backlog, budget))
         return false;
     bool asks = guest_batch_collect_backlog(space, &backlog->position, &wanted, &batch) == ERR_OK &&
                 batch.operations.length > 0;
