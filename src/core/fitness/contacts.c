@@ -34,6 +34,8 @@ void contacts_on_map(struct contacts *contacts, const struct cluster_map *before
             contact->no_message_since_us = is_down ? 0 : now_us;
             contact->no_request_since_us = now_us;
         } else if (is_down != (known->state == NODE_DOWN)) {
+            // A member that is down counts as silent until it asks again. One that is up again gets
+            // a full period before it can be marked as down once more.
             contact->no_request_since_us = is_down ? 0 : now_us;
         }
     }

@@ -58,6 +58,7 @@ void health_on_latency(struct health *health, node_id member, const struct laten
     health->members[member].latency = *report;
 }
 
+// A member runs if any reporter hears it. That tells a broken link from a crash (rule 50).
 node_set health_running(const struct health *health, const struct cluster_map *map)
 {
     node_set reporting = health->reporting;
@@ -79,6 +80,7 @@ node_set health_unheard_by(const struct health *health, node_id id)
     return nodes;
 }
 
+// A link is unusable if either direction fails, so the reports of both ends count.
 node_set health_unreachable(const struct health *health, node_id id)
 {
     const struct member_health *member = &health->members[id];

@@ -29,6 +29,8 @@ static bool decode(struct slice record, uint64_t epoch, uint32_t keyspace, uint3
 // Returns the age of a copy whose age was `before`, once its node has acted on a map of `epoch`.
 static uint32_t age_in(const struct replica_set *set, node_id self, uint64_t epoch, uint32_t before)
 {
+    // A later epoch gives a greater number, so a recovery can compare complete copies by this
+    // value.
     if (node_set_has(set->in_sync, self))
         return COPY_COMPLETE + (uint32_t)epoch;
     if (node_set_has(set->joining, self))
@@ -85,6 +87,8 @@ bool copy_ages_advance(struct buf *record, const struct cluster_map *before,
         for (unsigned slot = 0; acts && slot < SLOTS; slot++) {
             uint32_t age = age_in(map_keyspace_slot(keyspace, (uint16_t)slot), self->id,
                                   next->epoch, ages[slot]);
+            // The caller must then sync the record before the catch-up begins, or a recovery could
+            // take the partly overwritten copy for a complete one.
             overwrites |= ages[slot] >= COPY_COMPLETE && age == COPY_INCOMPLETE;
             ages[slot] = age;
         }

@@ -34,6 +34,7 @@ static void complete_moves(struct cluster_map *map)
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
             struct replica_set *set = &map->keyspaces[i].sets[j];
+            // A desired replica that is down cannot catch up, but stays in sync if it already is.
             if ((set->target & live) != 0 && (set->in_sync & live) != 0)
                 set->in_sync = set->target & (live | set->in_sync);
         }

@@ -127,6 +127,8 @@ static void end_transfers(const struct cluster_map *before, const struct cluster
         if (known == NULL)
             continue;
         bool has_restarted = known->incarnation != node->incarnation;
+        // Only silence suggests that the process is dead. A node that is down for another reason
+        // still receives its messages.
         bool has_fallen_silent = known->state == NODE_UP && node->down_reason == DOWN_SILENT;
         if (has_restarted || has_fallen_silent)
             parcels_on_failure(effects->parcels, node->store_id, has_restarted);

@@ -159,6 +159,8 @@ void next_targets_place(const struct cluster_map *map, struct map_keyspace *keys
     // If no member can take new slots, the slots still need targets.
     node_set settlers = cluster_map_settlers(map);
     node_set available = settlers != 0 ? settlers : cluster_map_members(map);
+    // A keyspace that is changing to several primaries stays together until its primary has
+    // finished the transactions that span slots (rule 43).
     if (keyspace_has_one_primary(&keyspace->keyspace) || keyspace->keyspace.together) {
         place_together(map, &keyspace->keyspace, available, slots);
         return;

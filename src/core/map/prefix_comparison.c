@@ -80,6 +80,8 @@ static void judge_replica(const struct slot_view *view, node_id id, struct prefi
                 is_longest = false;
         } else if (prefix->is_intact) {
             intact_count++;
+            // Each of these replicas lacks that write, so the write was committed under each one's
+            // lag note. Every limit is therefore a valid bound, and the lowest is the tightest.
             lag_limit = prefix->lag_limit < lag_limit ? prefix->lag_limit : lag_limit;
         }
     }
@@ -94,6 +96,8 @@ static void judge_replica(const struct slot_view *view, node_id id, struct prefi
     }
 }
 
+// Returns a group of the `longest` replicas that have the same digest. Damage can make them differ.
+// Any group will do, because the others only have to catch up, so the first digest defines it.
 static node_set find_equal(const struct slot_view *view, node_set longest)
 {
     const struct prefix *first = NULL;
@@ -127,7 +131,8 @@ static struct prefix_verdict judge(const struct prefix_question *question,
         judge_replica(view, id, &verdict);
     bool has_all = compared_in(question, set) == (set->in_sync | set->aside);
     verdict.equal = find_equal(view, verdict.longest & question->usable);
-    // The longest prefix is good enough only if no absent replica could have a longer one.
+    // A complete replica is good enough even if another is longer, because the further writes were
+    // never committed. Otherwise the longest is, but only if no absent replica could be longer.
     node_set sufficient = verdict.complete | (has_all ? verdict.longest : 0);
     verdict.can_continue = (sufficient & question->usable) != 0;
     return verdict;

@@ -13,8 +13,8 @@ struct prefix_verdict {
     node_set equal;    // is among the longest, and has the same digest as the others in this set
     node_set intact;
     uint8_t lag_limit; // the highest one of the intact replicas
-    // In every slot, some usable replica is among the longest, and also complete unless all
-    // replicas have been compared.
+    // In every slot, some usable replica is complete, or else all replicas have been compared and a
+    // usable one is among the longest.
     bool can_continue;
     node_id newest; // a usable replica with the greatest version in any of the slots
 };

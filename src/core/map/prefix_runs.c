@@ -45,7 +45,8 @@ const struct prefix_run *prefix_runs_find(const struct prefix_runs *runs, unsign
 {
     if (slot >= prefix_runs_end(runs))
         return NULL;
-    // Every run has a slot, which leaves few candidates if there are very few or very many runs.
+    // Every run has at least one slot, so the index of the slot's run is at most `slot`. It is
+    // lower by at most `merged`, the number of slots that share a run with their predecessor.
     unsigned merged = prefix_runs_end(runs) - runs->count;
     unsigned low = slot > merged ? slot - merged : 0;
     unsigned high = slot < runs->count ? slot : runs->count - 1;

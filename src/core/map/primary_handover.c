@@ -9,10 +9,13 @@ const char *primary_handover_obstacle(const struct cluster_map *map,
         return "it has several primaries; set its preferred node or zone instead";
     if (!keyspace->keyspace.together)
         return "its slots are still moving to one primary; try again when they are in sync";
+    // The slots of such a keyspace form one shard.
     const struct replica_set *set = &keyspace->sets[0];
     node_set nodes = set->target & cluster_map_settlers(map);
     node_set preferred =
         primary_preference_narrow(primary_preference_of(map, &keyspace->keyspace), nodes);
+    // If the preference excludes some candidates, the next map would undo a handover to one of
+    // them.
     if (preferred != nodes && !node_set_has(preferred, node))
         return "its preferred node or zone does not allow that; change the preference instead";
     if (!node_set_has(nodes & set->in_sync & cluster_map_live(map), node))

@@ -74,6 +74,8 @@ static node_set later_in(const struct cluster_map *other, const struct cluster_m
     return nodes;
 }
 
+// Within one history, incarnations never decrease as the epoch grows (rule 1). A map that is at
+// least as new as the other and lists an earlier process therefore belongs to another history.
 bool rollback_diverges(const struct cluster_map *a, const struct cluster_map *b)
 {
     uint64_t latest;
@@ -87,6 +89,7 @@ node_set rollback_readmitted(const struct cluster_map *map, const struct cluster
     uint64_t other_latest;
     (void)later_in(map, other, &own_latest);
     node_set nodes = later_in(other, map, &other_latest);
+    // Incarnations follow the wall clock (rule 2), so those of different members can be compared.
     return other_latest >= own_latest ? nodes : 0;
 }
 

@@ -21,6 +21,7 @@ void round_timer_begin_instance(struct round_timer *timer)
 void round_timer_on_progress(struct round_timer *timer, const struct ballot *ballot,
                              uint64_t now_us)
 {
+    // A lower ballot has been superseded, so its progress is no reason to wait.
     if (ballot_compare(ballot, &timer->rival) < 0)
         return;
     timer->rival = *ballot;

@@ -37,6 +37,8 @@ static uint64_t *find_epochs(const struct cluster_map *base, const struct cluste
     bool *has_lost = memory_zeroed(before->set_count, sizeof *has_lost);
     uint16_t *origins = memory_zeroed(after->set_count, sizeof *origins);
     for (unsigned slot = 0, from = SLOTS, to = SLOTS; slot < SLOTS; slot++) {
+        // Only the first slot of each run needs a look. The replica sets of a map are distinct, so
+        // a slot whose set is equal in both maps has stayed in its shard.
         if (before->set_of_slot[slot] == from && after->set_of_slot[slot] == to)
             continue;
         from = before->set_of_slot[slot];

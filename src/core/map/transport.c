@@ -115,6 +115,7 @@ void transport_solve(struct transport *transport)
     }
     while (augment(transport))
         continue;
+    // Unused routes are dropped, so that later calls reroute only over those that carry something.
     for (size_t i = transport->solved_count; i < transport->route_count; i++)
         if (transport->routes[i].amount > 0)
             transport->routes[transport->solved_count++] = transport->routes[i];

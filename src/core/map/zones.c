@@ -29,6 +29,8 @@ bool zones_are_used(const struct cluster_map *map)
 unsigned zones_even_share(const struct zones *zones, unsigned count)
 {
     CHECK(count <= node_set_count(zones->nodes));
+    // Each pass takes one node per zone, so the number of passes is the most that a zone must
+    // supply.
     unsigned share = 0;
     for (node_set chosen = 0; node_set_count(chosen) < count; share++) {
         // Choose one more node from each zone that has one left.
