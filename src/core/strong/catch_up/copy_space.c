@@ -198,6 +198,8 @@ bool copy_space_suffices(const struct copy_space *space, const struct storage *s
     return knows_all_sizes && home_fits && stand_in_fits;
 }
 
+// A full in-sync replica stops all puts to its slots. That costs nothing only if its primaries are
+// full too.
 bool copy_space_permits_promotion(const struct copy_space *space, const struct storage *storage)
 {
     bool has_room = !storage_is_full(storage) &&

@@ -2,6 +2,8 @@
 
 #define TAKES_DELETES .deletes_system_records = true, .deletes_other_records = true
 
+// Each `fallback` replaces more of this node's copy than the step before it. A learner moves on to
+// it only if the primary is damaged and the digests still differ (learner.c).
 const struct fetch_step fetch_steps[FETCH_MODE_COUNT] = {
     [FETCH_JOURNALED] = {.search = SEARCH_PEER_JOURNAL},
     [FETCH_UNCOMMITTED] = {.search = SEARCH_OWN_JOURNAL,

@@ -251,6 +251,9 @@ static void on_checked(struct learner *learner, struct effects *effects,
         learner->resume_us = effects->now_us + PAUSE_US;
         learner->phase = SETTLING;
     } else {
+        // A `salvage` of FETCH_EXACT only means that the learner gives up, and is no mode for a
+        // damaged source. While a replica may still return, the learner gives up none of its own
+        // records.
         enum fetch_mode mode = learner->salvage != FETCH_EXACT ? learner->salvage : FETCH_READABLE;
         if (result->awaits_replica)
             mode = FETCH_NEWER;
@@ -340,6 +343,7 @@ static void on_digests(struct learner *learner, struct effects *effects,
 static void finish_copy(struct learner *learner, struct effects *effects)
 {
     enum fetch_mode mode = learner->transfer.mode;
+    // Only a mode that also takes older versions replaces the values of another generation.
     if (fetch_mode_reconciles(mode) && fetch_steps[mode].takes_older_versions)
         slot_set_unite(&learner->copied, &learner->peer.slots);
     if (learner->copies > QUICK_COPIES_MAX)

@@ -27,6 +27,7 @@ static bool is_synced(const struct catch_up *catch_up, uint32_t keyspace, unsign
                       uint64_t join_epoch)
 {
     const struct synced_slots *synced = find(&catch_up->promotions, keyspace);
+    // A catch-up from an earlier join lacks the writes made between the two joins.
     return synced != NULL && synced->join_epochs[slot] == join_epoch;
 }
 
@@ -109,6 +110,7 @@ static bool next_promotion(const struct catch_up *catch_up, const struct map_key
 void promotion_wants(const struct catch_up *catch_up, struct wants *out)
 {
     const struct cluster_map *map = &catch_up->local->agreement->map;
+    // A promoted replica that is full would stop the writes to its slots (rule 77).
     if (!catch_up->promotions.is_learner ||
         !copy_space_permits_promotion(&catch_up->space, catch_up->storage))
         return;

@@ -1,5 +1,6 @@
 #include "core/strong/catch_up/source_check.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/storage/damage.h"
 #include "core/strong/storage/slot_check.h"
@@ -24,7 +25,8 @@ void source_check_on_want(struct catch_up *catch_up, struct effects *effects, no
         return;
     if (want->gives_up)
         session->given_up = session->slots;
-    // A stalled repair may have waited only for this learner, so it runs again.
+    // A stalled repair may have waited only for this learner's copy. Marking the slot as damaged
+    // again restarts the repair, which now finds `given_up` and can accept the loss (repair.c).
     for (unsigned slot = 0; want->gives_up && slot_set_find(&session->slots, &slot); slot++)
         if (slot_health_of(&digests->health, slot) == SLOT_STALLED)
             damage_mark(catch_up->storage, digests, slot);
@@ -55,6 +57,8 @@ void source_check_on_sweep_want(struct catch_up *catch_up, node_id from,
         if (session == NULL)
             return;
         struct digests *digests = digests_find(catch_up->storage, session->keyspace);
+        // A session begins only on a live node, which has the digests of every keyspace in its map.
+        CHECK(digests != NULL);
         struct slot_set slots = session->slots;
         slot_set_clear(&session->doubted);
         add_incomplete(catch_up->storage, digests, &session->doubted);
@@ -95,6 +99,8 @@ static bool is_ready(const struct catch_up *catch_up, const struct digests *dige
     if (session->purpose != PURPOSE_CATCH_UP)
         return !damage_awaits_check(catch_up->storage, digests, &session->slots);
     struct slot_set unconfirmed = digests->unconfirmed;
+    // No comparison confirms a damaged slot, so the learner would wait for ever for a stalled one.
+    // The answer reports such a slot as not intact instead.
     slot_set_subtract(&unconfirmed, &digests->health.damaged);
     // No comparison can confirm a digest while this node is the only live in-sync replica.
     bool can_confirm = (shard->set->in_sync & shard->followers) != 0;
@@ -117,9 +123,12 @@ static void send_check(struct catch_up *catch_up, struct effects *effects,
     if (RULE(CHECK_SOURCE))
         slot_set_subtract(&intact, &session->doubted);
     slot_set_encode(bytes, &intact);
+    // A replica that is down may return with the records that are missing here. Until then, the
+    // learner keeps its own copies of them, and does not give up (rule 64).
+    bool awaits_replica = (session->shard->absent & ~live) != 0;
     struct message message = {.kind = MESSAGE_CHECK,
                               .check = {.session = session->id,
-                                        .awaits_replica = (session->shard->absent & ~live) != 0,
+                                        .awaits_replica = awaits_replica,
                                         .intact = buf_slice(bytes)}};
     agreement_send(catch_up->local->agreement, effects, session->client, &message);
     session->task = SESSION_IDLE;

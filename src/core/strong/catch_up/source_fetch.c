@@ -50,6 +50,8 @@ void source_fetch_add(const struct catch_up *catch_up, const struct effects *eff
         // The client repeats a request under the number of the part that it lacks. A lower number
         // wraps around, and is no match.
         bool is_repetition = request->number - fetch->number <= fetch->answered;
+        // A repetition needs no new answer while the first one is queued or in transit. Otherwise
+        // the request takes the free place whose answer was sent longest ago.
         if (is_repetition &&
             (is_queued ||
              parcels_has(effects->parcels, local_peer_store(catch_up->local, session->client),
@@ -92,6 +94,7 @@ static void append_record(struct storage *storage, const struct sync_session *se
                                                              name, &record, STORE_PLAIN);
     if (error == ERR_NOT_FOUND)
         record = slice_of(absent, sizeof absent);
+    // An unreadable record is left out, because a tombstone would make the client delete its copy.
     if (error == ERR_OK || error == ERR_NOT_FOUND)
         tail_encode_write(out, &(struct txn_write){.name = name}, record);
     else
@@ -122,6 +125,7 @@ static void answer(struct catch_up *catch_up, struct effects *effects,
     agreement_send(catch_up->local->agreement, effects, session->client, &message);
     fetch->sequence = effects->sequence;
     fetch->bytes += writes->length;
+    // An answer at the size limit ends the fetch, and the client asks for the rest.
     if (end < names->count && fetch->bytes < LIMIT(FETCH_BYTES, FETCH_BYTES))
         fetch->answered = end;
     else

@@ -14,6 +14,8 @@ struct shard *sync_peer_shard(const struct sync_peer *peer)
 
 void sync_peer_begin(struct sync_peer *peer)
 {
+    // A random ID keeps a late answer to an earlier request, even of an earlier process, from being
+    // taken for this one's.
     peer->session = rng_u64(&peer->catch_up->rng) >> 1;
     peer->resends = 0;
 }
@@ -93,6 +95,7 @@ struct stamp sync_newest_version(const struct catch_up *catch_up)
 void sync_send_once(const struct catch_up *catch_up, struct effects *effects, node_id to,
                     struct message *message)
 {
+    // A repeated request would only queue behind the first one, and slow the link further.
     if (!parcels_has_kind(effects->parcels, local_peer_store(catch_up->local, to), message->kind))
         agreement_send(catch_up->local->agreement, effects, to, message);
 }

@@ -117,6 +117,7 @@ static void on_more(struct catch_up *catch_up, struct effects *effects, node_id 
                     const struct message_range_more *more)
 {
     struct sync_session *session = sync_session_find(catch_up, from, more->session);
+    // An empty answer tells the client that the session is gone, so that it starts over.
     struct message unknown = {.kind = MESSAGE_RANGE_SYMBOLS,
                               .range_symbols.session = more->session};
     if (session == NULL)
@@ -133,6 +134,7 @@ static void on_fetch(struct catch_up *catch_up, struct effects *effects, node_id
                      const struct message_range_fetch *fetch)
 {
     struct sync_session *session = sync_session_find(catch_up, from, fetch->session);
+    // An empty answer tells the client that the session is gone, so that it starts over.
     struct message unknown = {
         .kind = MESSAGE_RANGE_RECORDS,
         .range_records = {.session = fetch->session, .number = fetch->number}};
@@ -147,6 +149,7 @@ static void on_fetch(struct catch_up *catch_up, struct effects *effects, node_id
 static void continue_session(struct catch_up *catch_up, struct effects *effects,
                              struct sync_session *session)
 {
+    // Until the takeover is complete, this node may lack records that are about to commit.
     if (session->task == SESSION_LISTING && catch_up->replication->ready) {
         if (!sync_range_list(&session->range, &session->listing, catch_up->storage,
                              &session->slots)) {

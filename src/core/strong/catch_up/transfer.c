@@ -82,6 +82,7 @@ void transfer_restart(struct transfer *transfer, struct effects *effects)
 {
     transfer_release(transfer);
     sync_peer_begin(transfer->peer);
+    // The listing reads only the store, so it waits until the queued writes have arrived there.
     if (fetch_mode_reconciles(transfer->mode)) {
         transfer->phase = TRANSFER_SETTLING;
         transfer->token = effects_token(effects, EFFECT_DATA);
@@ -129,6 +130,7 @@ static void on_journal(struct transfer *transfer, const struct message_journal *
 
 static void finish_journal_part(struct transfer *transfer, struct effects *effects)
 {
+    // The next position is 0 at the end of the journal.
     transfer->position = transfer->next_position;
     if (transfer->position != 0)
         transfer_restart(transfer, effects);
@@ -200,6 +202,7 @@ static void on_symbols(struct transfer *transfer, struct effects *effects,
         sync_peer_shard(transfer->peer)->applied < symbols->batch && RULE(SYNC_IN_STEP))
         return;
     transfer->peer->resends = 0;
+    // A node without records in the range decodes nothing, and fetches all of the peer's.
     if ((is_first && !begin_decoding(transfer, symbols)) ||
         (transfer->range.count > 0 && decode(decoder, symbols->symbols) != ERR_OK)) {
         transfer_restart(transfer, effects);
@@ -239,6 +242,7 @@ static bool sift(struct transfer *transfer)
 static void finish_range(struct transfer *transfer, struct effects *effects)
 {
     transfer->next = transfer->range.end;
+    // Keys are spread by their hashes, so the next range probably differs about as much.
     transfer->expected = transfer->decoder.remote_only.count + transfer->decoder.local_only.count;
     if (slice_equal(store_key_slice(&transfer->next), store_key_slice(&transfer->listing.scan.end)))
         transfer_release(transfer);

@@ -8,6 +8,7 @@ void batch_digests_encode(const struct storage *storage, uint32_t keyspace,
         return;
     buf_append_u8(out, TAIL_WRITES_END);
     for (unsigned slot = 0; slot_set_find(slots, &slot) && slot < digests->built; slot++) {
+        // An unconfirmed digest may include this node's own damage, which must not spread.
         if (slot_set_has(&digests->unconfirmed, slot))
             continue;
         buf_append_varint(out, slot);
@@ -29,6 +30,8 @@ void batch_digests_take(struct storage *storage, uint32_t keyspace, const struct
             return;
         if (!slot_set_has(slots, slot))
             continue;
+        // The writes are applied, so both nodes should have the same records. The check that
+        // follows finds out whether this store does.
         digests->sums[slot] = sum;
         digests_touch(digests, slot);
         slot_set_add(&digests->to_check, slot);

@@ -45,6 +45,8 @@ static bool append_steps(struct buf *out, struct slice receipts, struct entry_ra
          link != writes.end && cursor_left(&in) >= bytes_min && cursor_left(&in) <= budget;
          link = link->next, number++) {
         struct slice value = value_of(link);
+        // Only a write that keeps its value is sent without that value, so only its reply would
+        // make the message large.
         if (!write_of(link)->former.has_same_value || value.length < bytes_min)
             continue;
         const uint8_t *found = memmem(in.next, cursor_left(&in), value.bytes, value.length);
@@ -65,6 +67,7 @@ static bool append_steps(struct buf *out, struct slice receipts, struct entry_ra
 struct slice batch_extras_encode(const struct batch_extras *extras, struct entry_range writes,
                                  size_t bytes_min, struct buf *out)
 {
+    // The plain form is enough if there are no events and no reply can contain a long value.
     if (!extras->has_events && extras->receipts.length < bytes_min)
         return extras->receipts;
     buf_append(out, marker, sizeof marker);
@@ -87,6 +90,7 @@ static void read_steps(struct cursor *in, struct entry_range writes, struct batc
             in->failed = true;
             return;
         }
+        // Without references, `receipts` points into the message. The first one starts a copy.
         if (out->memory.length == 0)
             buf_append_slice(&out->memory, out->receipts);
         buf_append_slice(&out->memory, value_of(link));

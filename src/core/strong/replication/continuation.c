@@ -45,6 +45,7 @@ bool continuation_admits(struct replication *replication, const struct message *
     struct shard *shard = addressed_shard(replication, message);
     if (shard == NULL)
         return false;
+    // A message from before the shard began uses the batch numbers of an earlier shard.
     if (message->epoch <= local_epoch(replication->local))
         return message->epoch >= shard->epoch || !RULE(SHARD_EPOCH);
     // Only the sender's map can tell whether it means the same shard.
@@ -62,6 +63,8 @@ void continuation_ask_again(struct replication *replication, struct effects *eff
         if (!shard->has_dropped_message)
             continue;
         shard->has_dropped_message = false;
+        // A gap report makes the primary resend its batches. A probe makes the followers repeat
+        // their acknowledgments.
         if (!shard->is_primary)
             replica_report_gap(replication, effects, shard, shard->dropped_round);
         else if (shard_takes_writes(shard))

@@ -20,6 +20,7 @@ void early_ack_on_map(struct replication *replication, struct effects *effects)
 {
     const struct local_node *local = replication->local;
     replication->early_ack_resume_us = 0;
+    // A node that shuts down removes its note, so that it does not restart as a suspect.
     lag_note_update(&replication->storage->lag_note, effects, &local->agreement->map,
                     replication->draining ? NODE_NONE : local->self);
 }
@@ -81,6 +82,7 @@ void early_ack_on_logged(struct replication *replication, struct effects *effect
         return;
     for (struct list *link = active->next; link != active; link = link->next) {
         struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        // A learner never acknowledges early, so it has synced every commit when it is promoted.
         if (shard->lag_limit > 0 && node_set_has(shard->set->in_sync, replication->local->self) &&
             !has_long_backlog(replication, shard, effects->now_us))
             acknowledge_early(replication, effects, shard, token);

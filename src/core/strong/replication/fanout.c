@@ -79,6 +79,7 @@ static void enqueue(struct fanout *fanout, node_id to, struct slice encoded)
         fanout->peers[to].start += encoded.length; // the member sees a gap when it returns
         return;
     }
+    // A member that does not acknowledge must not exhaust the memory. It later sees the gap.
     while (fanout->pending_bytes > fanout->local->memory->shares[SHARE_MESSAGES])
         drop_longest(fanout);
     buf_append_slice(&fanout->peers[to].pending, encoded);
@@ -142,6 +143,8 @@ static void send_records(const struct fanout *fanout, struct effects *effects, n
     for (struct entry entry;
          !LIMIT_REACHED(PUBLISHED_BYTES, bytes, FANOUT_CHUNK_BYTES) && next_entry(&in, &entry);)
         bytes += entry.encoded.length;
+    // `epoch_start` is the end of the stream when the map arrived. A message that reaches it
+    // confirms that this node owes no record from an earlier epoch.
     struct message message = {.kind = MESSAGE_PUBLISHED,
                               .published = {.start = peer->start,
                                             .is_current = peer->start + bytes >= peer->epoch_start,
@@ -312,6 +315,7 @@ static void on_acknowledgment(struct fanout *fanout, node_id from,
 {
     struct fanout_peer *peer = &fanout->peers[from];
     uint64_t end = peer->start + peer->pending.length;
+    // The acknowledgment is for another process's stream, or a newer one has overtaken it.
     if (ack->received > end || ack->received < peer->acknowledged)
         return;
     if (ack->received > peer->acknowledged || ack->received == end)
@@ -319,6 +323,7 @@ static void on_acknowledgment(struct fanout *fanout, node_id from,
     if (ack->received > peer->start)
         remove_pending(fanout, peer, (size_t)(ack->received - peer->start));
     peer->acknowledged = ack->received;
+    // A member that asks gets a message even if no record is pending, as its confirmation.
     if (ack->asks)
         fanout->owed |= node_bit(from);
     else if (ack->received == end)

@@ -22,12 +22,15 @@ static bool describe_key(const struct txn_write *write, struct commit *commit)
 
 void follow_append(struct buf *commits, const struct txn_write *write)
 {
+    // `former` omits a placeholder's version, which no watcher can have seen.
     struct commit commit = {.kind = COMMIT_MISSED,
                             .keyspace = store_key_keyspace(write->name),
                             .stamp = write->record.stamp,
                             .former = version_is_lost(write->former.stamp) ? (struct stamp){0}
                                                                            : write->former.stamp,
                             .events = write->events};
+    // The record of a flush is rewritten while its keys are removed. Only a new flush names a
+    // version above that of the previous record.
     bool is_new_flush = flush_is_name(write->name) &&
                         stamp_compare(flush_decode(&write->record), write->former.stamp) > 0;
     // Skip writes that affect no user key. Also skip a record that has the same version as the one
@@ -36,6 +39,7 @@ void follow_append(struct buf *commits, const struct txn_write *write)
         !(is_new_flush ||
           (store_key_kind(write->name) == RECORD_KEY && describe_key(write, &commit))))
         return;
+    // The key's pointer is copied too, but is stale by the commit. follow_publish replaces it.
     buf_append(commits, &commit, sizeof commit);
     buf_append_slice(commits, commit.key);
 }

@@ -126,6 +126,7 @@ void inbox_add(struct inbox *inbox, const struct cluster_map *map, struct messag
         progress->newest = counter;
 }
 
+// The record may never commit, so it is not remembered: if it does, it can still be delivered.
 void inbox_add_doubtful(struct inbox *inbox, struct message_id id, struct slice messages)
 {
     if (!was_seen(inbox, id.stamp))
@@ -141,12 +142,14 @@ void inbox_add_gap(struct inbox *inbox, uint64_t epoch)
 bool inbox_has_passed(const struct inbox *inbox, struct message_id id)
 {
     const struct keyspace_progress *progress = find_progress(inbox, id.keyspace);
+    // A gap has disconnected the subscribers that could have missed an earlier epoch's record.
     return stamp_epoch(id.stamp) < inbox->gap_epoch ||
            (progress != NULL && progress->slots[id.slot] >= id.stamp.counter);
 }
 
 struct buf inbox_take(struct inbox *inbox)
 {
+    // The reader was too slow, and it is unknown whose messages were dropped.
     if (inbox->items.overflown) {
         buf_clear(&inbox->items);
         add_item(inbox, INBOX_GAP, (struct stamp){0}, slice_of(NULL, 0));

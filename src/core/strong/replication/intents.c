@@ -103,11 +103,14 @@ static enum err load_name(struct intents *intents, struct tail *tail, struct sli
         tail->store->ops->get(tail->store->self, STORE_RECORDS, name, &bytes, STORE_PLAIN);
     if (error == ERR_OK && record_decode(bytes, &write.record) != ERR_OK)
         error = ERR_CORRUPT;
+    // A damaged record does not stop the start: the node becomes a suspect, and another replica
+    // repairs it (rule 20). A store that can take no more writes cannot be repaired.
     if (error == ERR_CORRUPT && tail->store->ops->room(tail->store->self) != STORE_ROOM_NONE) {
         intents->names_damaged_record = true;
         tail->on_damage(tail->damage_context, name, false);
         return ERR_OK;
     }
+    // A missing record is normal, because a delete removes it. `write` then remains the tombstone.
     if ((error != ERR_OK && error != ERR_NOT_FOUND) || version_is_lost(write.record.stamp))
         return error;
     // Several write intents can list one key, and the tail keeps its newest version.
@@ -146,11 +149,13 @@ static enum err finish_note(struct loader *loader)
 {
     enum err error = ERR_OK;
     if (loader->note.chunks > 0 && loader->note.kind == NOTE_INTENT) {
+        // The next map writes a new intent for the loaded records, and then removes this one.
         intents_add_stale(loader->intents, loader->note);
         error = load_intent(loader->intents, loader->tail, buf_slice(&loader->bytes));
     } else if (loader->note.chunks > 0) {
         error = loader->visit(loader->context, loader->note, buf_slice(&loader->bytes));
     }
+    // The visitor returns ERR_EXISTS for a note whose replies are all stored in other notes.
     if (error == ERR_EXISTS) {
         intents_add_stale(loader->intents, loader->note);
         error = ERR_OK;
@@ -202,6 +207,7 @@ enum err intents_load(struct intents *intents, struct tail *tail, intents_visit 
         if (slice_begins(key, prefix)) {
             error = load_chunk(&loader, key, value);
         } else {
+            // This is the old form of a write intent, whose key is the name of one record.
             buf_append_counted(&intents->stale, key);
             error = load_name(intents, tail, key, (struct stamp){0}, none);
         }

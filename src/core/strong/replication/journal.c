@@ -52,6 +52,7 @@ static struct journal_block *block_with_room(struct journal *journal, size_t nam
         return block;
     // A simulated limit is below the size of a block, so the journal then has a single one.
     size_t bytes_max = journal->bytes_max != 0 ? journal->bytes_max : JOURNAL_BYTES_MAX;
+    // A full journal starts over. The learner finds the forgotten records by their digests.
     if (LIMIT_REACHED(JOURNAL_KEYS, journal->bytes, bytes_max)) {
         journal_release(journal);
         journal->overflows++;
@@ -90,6 +91,8 @@ static bool has_name(const struct table_node *node, const void *name)
 void journal_add(struct journal *journal, struct slice name, const struct record *record,
                  node_set missed_by)
 {
+    // A write that no replica misses adds no entry, but must update an existing one: the learner
+    // accepts a record only in the listed version.
     if (missed_by == 0 && journal->by_name.count == 0)
         return;
     uint64_t hash = hash64(name, 0);

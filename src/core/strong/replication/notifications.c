@@ -73,6 +73,8 @@ void notifications_add(struct notifications *notifications, struct buf *pending,
     size_t length = pending->length;
     struct cursor in = cursor_of(log);
     struct logged_transaction transaction;
+    // A log that exceeds the limit is replaced by a marker for each transaction, so that
+    // subscribers learn that they have missed events (invariant 1).
     if (notifications->pending_bytes + log.length <= bytes_max(notifications))
         buf_append_slice(pending, log);
     else
@@ -96,6 +98,8 @@ void notifications_merge(struct notifications *notifications, struct buf *pendin
     struct logged_transaction transaction;
     if (log.length == 0)
         return;
+    // A resend or a takeover repeats transactions. Those of a slot arrive in the order of their
+    // versions, so the newest known version of each slot identifies the repeated ones.
     struct keyspace_versions *versions = memory_zeroed(1, sizeof *versions);
     for (struct cursor in = cursor_of(known); key_events_next_transaction(&in, &transaction);)
         (void)advance(versions, transaction.id);

@@ -17,6 +17,8 @@ bool stuck_is_overdue(const struct replication *replication, node_id id, uint64_
     // would mark this node as down instead.
     if (id != replication->local->self)
         since_us = latest_us(since_us, replication->leaseless_us, 0);
+    // A busy node or a write stall delays acknowledgments without being a fault, so the timeout
+    // starts after it. A hung disk also looks like a write stall, and is not excused.
     if (!node_set_has(agreement->busy.hung_disks, id))
         since_us = busy_excuse_us(since_us, busy_us, 2 * busy_turn_max_us(&agreement->map));
     return now_us >= since_us + paced(replication, ACK_TIMEOUT_US);
@@ -40,6 +42,7 @@ void stuck_look(struct replication *replication, const struct effects *effects, 
     node_set stuck = 0;
     if (!lease_is_held(&replication->local->agreement->lease))
         replication->leaseless_us = now_us;
+    // A report is withdrawn unless a timeout keeps renewing it.
     if (now_us >= replication->stuck_us + paced(replication, STUCK_AGE_MAX_US))
         replication->stuck = 0;
     for (node_id id = node_set_first(wanted); id != NODE_NONE; id = node_set_after(wanted, id)) {
