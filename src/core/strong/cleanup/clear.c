@@ -85,6 +85,7 @@ static void clear_step(struct cleanup *cleanup, struct effects *effects)
 
 void clear_on_map(struct cleanup *cleanup, struct effects *effects)
 {
+    // Writes to the deleted keyspace may still be queued, and a scan would miss them.
     if (cleanup->clears)
         cleanup->clear_token = effects_token(effects, EFFECT_DATA);
 }

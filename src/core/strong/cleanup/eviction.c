@@ -145,6 +145,7 @@ static enum err evict(const struct eviction_work *step, struct shard *shard, str
     CHECK(quota_is_exceeded(step->quota) && step->quota->task_count == 0); // invariants 2 and 3
     struct txn *txn =
         shard_view_begin(&view, step->execution, shard, store_key_slot(name), true, false);
+    // A key that has expired or was flushed is removed as such, and does not count as evicted.
     key_collect(txn, name);
     // The key may have changed since the scan. Only a key that may be a lock needs its value read.
     bool evicts = txn_stat(txn, name, &record) &&

@@ -21,6 +21,7 @@ static bool take_first(void *context, struct slice name, const struct record *re
 static bool sync_locally(const struct storage *storage, struct effects *effects,
                          struct shard *shard, uint64_t batch)
 {
+    // The primary repeats its request, and only the first one for a batch starts a sync.
     if (shard->barrier.batch < batch)
         shard->barrier = (struct shard_barrier){.batch = batch, .token = effects_barrier(effects)};
     return storage->durable_token >= shard->barrier.token;
@@ -43,6 +44,7 @@ void parting_on_message(struct cleanup *cleanup, struct effects *effects, node_i
 {
     if (message->kind == MESSAGE_BARRIER) {
         struct shard *shard = shard_of_message(cleanup->replication, message->barrier.keyspace, 0);
+        // An answer for an earlier batch says nothing about the transactions since.
         if (shard != NULL && shard->barrier.batch == message->barrier.batch)
             shard->barrier.synced |= node_bit(from);
         return;
@@ -71,6 +73,7 @@ static void prepare_parting(struct cleanup *cleanup, struct effects *effects, st
         return;
     if (found.length > 0) {
         housekeeping_run_task(cleanup, shard, store_key_slice(&found));
+        // The task's own writes span slots, so they must be committed and synced too.
         shard->spanned = shard_newest_batch(shard);
     } else if (shard->committed >= shard->spanned &&
                (!RULE(SYNC_PARTING) || sync_replicas(cleanup, effects, shard))) {

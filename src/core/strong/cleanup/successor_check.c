@@ -35,6 +35,7 @@ bool successor_check_begin(struct successor_check *check, struct effects *effect
             local_slot(check->peer.catch_up->local, keyspace, (uint16_t)slot);
         if (chosen == NULL && set->primary != NODE_NONE)
             chosen = set;
+        // One request goes to one primary, so it keeps only the slots of the first shard.
         if (set != chosen || count++ >= SLOTS_PER_REQUEST)
             slot_set_remove(slots, slot);
     }
@@ -73,6 +74,9 @@ bool successor_check_allows(const struct successor_check *check, uint32_t keyspa
 {
     const struct catch_up *catch_up = check->peer.catch_up;
     const struct digests *digests = digests_find(catch_up->storage, keyspace);
+    // An empty slot has nothing that the primary could need. A zero sum shows that even if the slot
+    // is damaged or unconfirmed: an unreadable record keeps its term in the sum, and a recount adds
+    // that of its placeholder. Digests that the disk has lost start again with `built` at 0.
     bool is_empty = slot < digests->built && digests->sums[slot] == 0;
     return is_empty || (keyspace == check->peer.keyspace && slot_set_has(&check->allowed, slot)) ||
            !RULE(CHECK_SUCCESSOR);

@@ -51,6 +51,7 @@ static uint64_t rank_of(const struct victim_scan *scan, struct execution *execut
     return RANK_USED + frequency * RECENCY_TIME_END + last_use;
 }
 
+// After several rounds without an eviction, the cutoff is evidently too low, and any key will do.
 static bool takes(const struct victim_scan *scan, uint64_t rank)
 {
     return rank <= scan->cutoff.rank || scan->idle_rounds >= SELECTIVE_ROUNDS;
@@ -59,6 +60,7 @@ static bool takes(const struct victim_scan *scan, uint64_t rank)
 bool victim_scan_confirm(struct victim_scan *scan, struct execution *execution, struct slice name,
                          const struct record *record)
 {
+    // A use since the scan raises the key's rank, and saves it.
     if (ranks_by_use(scan))
         return takes(scan, rank_of(scan, execution, hash64(name, 0), 0));
     if (scan->lists_all)
@@ -85,6 +87,7 @@ static void rank_candidates(struct victim_step *step)
 static bool consider(struct victim_step *step, struct slice name, uint64_t order)
 {
     const struct tail_entry *newer = tail_find(&step->execution->storage->tail, name);
+    // The scan reads the store, which still has a key whose delete is queued.
     if (newer != NULL && newer->write.record.dead)
         return true;
     if (step->candidate_count == CANDIDATES_MAX)

@@ -165,6 +165,7 @@ static enum outcome run_on_primary(const struct call *call)
     if (call->needs_confirmation && (call->deadline_us == 0 || is_gateway_down(call)))
         return offer(call);
     const struct shard_view view = run(call, !call->needs_confirmation, &reply);
+    // The trial has failed at its first write, so the command has found something to pop.
     if (reply.error == ERR_RETRY && call->needs_confirmation)
         return offer(call);
     if (reply.error == ERR_BUSY && can_dissolve(call->request))
@@ -284,6 +285,8 @@ static enum outcome try_write(const struct call *call)
     error = check_capacity(call);
     if (error == ERR_OK && (awaits_eviction(call) || is_throttled(call)))
         return PARKED;
+    // A probe gets here only if every replica is up and none has a receipt, so its write was never
+    // applied (rule 72).
     if (error == ERR_OK && request_is_probe(request))
         return refuse(call, ERR_NOT_FOUND);
     if (error == ERR_OK && request_kinds[request->kind].member == MEMBER_ITEM &&

@@ -78,6 +78,8 @@ void key_uses_on_read(struct key_uses *uses, struct slice name)
         return;
     uint64_t hash = hash64(name, 0);
     // One report of a key gives its recency, but its frequency needs every read.
+    // recency_use returns the time of the previous use. One after the last report is already
+    // queued.
     bool is_repeated = recency_use(&uses->recency, hash) > uses->reported_time &&
                        !evicts_by(placement, EVICTION_LFU);
     node_id primary = map_keyspace_slot(placement, store_key_slot(name))->primary;

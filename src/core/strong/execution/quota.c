@@ -122,6 +122,7 @@ static void note_task(struct quota *quota, const struct txn_write *write, uint64
     uint64_t due_ms = write->record.expiry_ms;
     if ((tag != SYSTEM_GARBAGE && tag != SYSTEM_FLUSH) || !RULE(RECLAIM_FIRST))
         return;
+    // The list has each task once, and only while it is due. A finished task has no due time.
     for (unsigned i = 0; i < quota->task_count; i++)
         if (slice_equal(store_key_slice(&quota->tasks[i]), write->name))
             quota->tasks[i] = quota->tasks[--quota->task_count];
@@ -181,6 +182,7 @@ static void count(const struct replication *replication, struct quota *quota)
     if (quota->count_us != 0)
         return;
     // This is the first count under a new map.
+    // Slots that this node has gained or lost only move between its own size and the remainder.
     quota->remainder_bytes -= quota->own_bytes - former_bytes;
     quota->backlog_bytes = excess_bytes(quota);
 }
@@ -206,6 +208,7 @@ static void reset_reports(struct quota *quota, const struct local_node *local,
     node_set recipients = 0;
     for (unsigned i = 0; i < placement->set_count; i++) {
         const struct replica_set *set = &placement->sets[i];
+        // A shard without a primary sends no report, so its replicas stay unheard.
         primaries |= set->primary != NODE_NONE ? node_bit(set->primary) : set->in_sync;
         if (placement->keyspace.strategy != STRATEGY_FULL)
             recipients |= ~set->in_sync;
@@ -344,6 +347,7 @@ void quota_set_on_report(struct quota_set *quotas, struct effects *effects, node
     if (node_set_has(quota->unheard, from)) {
         quota->unheard &= ~node_bit(from);
         quota->remainder_bytes -= (int64_t)report->bytes;
+        // The excess that a first report reveals was not caused by this node's writes.
         quota->backlog_bytes = excess_bytes(quota);
     }
     if (quota->limit_bytes != 0 && quota_is_exceeded(quota))

@@ -41,6 +41,8 @@ static void depend_on_batch(struct read *read, uint64_t batch)
 
 static void open_snapshot(struct read *read)
 {
+    // A read that has started over gets a complete snapshot, for which writes even wait for the
+    // disk. It could otherwise lose a version in every attempt.
     read_snapshot_open(&read->snapshot, &read->view.execution->storage->snapshots,
                        read->restarts > 0);
     read->flushed = read->view.shard->flushed;
@@ -62,6 +64,8 @@ static void suspend(struct read *read)
         txn_claim_memory(&read->txn);
     if (read->txn.error != ERR_OK)
         return;
+    // A read that has seen nothing yet can take any later state as its moment, and needs no
+    // snapshot.
     if (read->has_read && read->snapshot.snapshots == NULL && RULE(READ_SNAPSHOT))
         open_snapshot(read);
     read->view.execution->reads.fibers->suspend(read->fiber);
@@ -85,6 +89,8 @@ static void report_progress(struct progress_hook *progress)
     progress_report(host);
     progress->work_us += progress_work_us(host) - read->host_work_us;
     read->host_work_us = progress_work_us(host);
+    // The caller may still use the record that it has just been given, which a write could free
+    // during a suspension (invariant 3).
     bool may_suspend = !read->is_scanning && !read->has_lent;
     read->has_lent = false;
     if (may_suspend && has_used_turn(read))
@@ -115,6 +121,8 @@ static enum err read_snapshot_record(void *source, struct slice name, bool is_wh
     if (!is_valid(read))
         return ERR_BUSY;
     read->has_read = read->has_lent = true;
+    // Without a saved version, the record has not changed since the snapshot. The ordinary view
+    // also reports the error of a damaged slot.
     if (version == NULL || damage_admit(read->view.execution->storage, name) != ERR_OK)
         return (is_whole ? read->view_ops->get : read->view_ops->peek)(source, name, out);
     depend_on_batch(read, version->batch);
@@ -154,6 +162,7 @@ static enum err scan_part(struct read *read, struct store_key *next, struct slic
         suspend(read);
     if (!is_valid(read) || shard_view_awaits_repair(&read->view))
         return ERR_BUSY;
+    // A scan also depends on the absence of records, which any uncommitted batch may have deleted.
     depend_on_batch(read, shard_newest_batch(read->view.shard));
     read->has_read = read->is_scanning = true;
     const struct store_mode mode = {.limit = span.limit};
@@ -288,6 +297,7 @@ void read_resume(struct read *read, uint64_t now_us)
 void read_abandon(struct read *read)
 {
     read->is_abandoned = true;
+    // The fiber is resumed so that it fails its transaction and releases what it holds.
     read_resume(read, read->resumed_us);
     CHECK(read->has_ended);
 }
@@ -330,6 +340,7 @@ struct read *reads_take(struct execution *execution, uint64_t handle, const stru
                         unsigned restarts)
 {
     struct read_pool *pool = &execution->reads;
+    // Without a fiber, the caller runs the read to its end, so repeated restarts cannot starve it.
     if (pool->fibers == NULL || pool->taken_count == READS_MAX || restarts >= READ_RESTARTS_MAX)
         return NULL;
     struct read *read = pool->idle_count > 0 ? take_idle(pool) : read_new(execution);

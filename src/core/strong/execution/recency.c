@@ -92,6 +92,7 @@ uint8_t recency_frequency(const struct recency *recency, uint64_t hash)
 
 void recency_set_minute(struct recency *recency, uint64_t minute)
 {
+    // The ring has 256 minutes, so a longer pause needs to overwrite it only once.
     if (minute > recency->minute + UINT8_MAX)
         recency->minute = minute - UINT8_MAX - 1;
     while (recency->minute < minute)
@@ -114,6 +115,7 @@ static bool should_raise(const struct recency *recency, uint8_t frequency)
 {
     if (frequency <= FIRST_FREQUENCY || frequency == UINT8_MAX)
         return frequency < UINT8_MAX;
+    // Hashing the use counter yields a random number without a generator's state.
     uint32_t random = (uint32_t)hash64(slice_of_text(""), recency->time);
     return random % (uint32_t)((frequency - FIRST_FREQUENCY) * LOG_FACTOR + 1) == 0;
 }

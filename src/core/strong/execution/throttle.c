@@ -79,6 +79,8 @@ static void announce(struct throttle *throttle, struct effects *effects,
                        &message);
 }
 
+// A congested member repeats its announcement, so a lost withdrawal or a crash cannot delay writes
+// for ever.
 static void forget_silent(struct throttle *throttle, uint64_t now_us)
 {
     for (node_id node = 1; node <= NODES_MAX; node++)

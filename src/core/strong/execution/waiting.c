@@ -48,6 +48,7 @@ struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
 
 static void free_queue_if_unused(struct waiting *waiting, struct wait_queue *queue)
 {
+    // A queue that is being served can lose its last waiter. waiting_close_queue then frees it.
     if (queue->is_in_use || queue->places.count > 0)
         return;
     table_remove(&waiting->queues, &queue->node);
@@ -290,6 +291,7 @@ void waiting_on_confirmed(struct waiting *waiting, const struct write_identity *
 
 uint64_t waiting_resume_queues(struct waiting *waiting, uint64_t now_us)
 {
+    // All suspensions have the same length, so the list is ordered by `resume_us`.
     while (!list_empty(&waiting->suspended)) {
         struct wait_queue *queue =
             LIST_ITEM(waiting->suspended.next, struct wait_queue, suspended_link);

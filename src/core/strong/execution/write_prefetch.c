@@ -7,6 +7,7 @@ enum { FETCHES_MAX = 1024 };
 static void prefetch_expect(void *source, const struct slice *keys, size_t count)
 {
     struct write_prefetch *write = LIST_ITEM(source, struct write_prefetch, view);
+    // Only the first announcement precedes all commands, so only it may fail the transaction.
     if (write->prefetch->pending < FETCHES_MAX &&
         prefetch_keys(write->prefetch, write->view.shard->keyspace, keys, count) &&
         !write->has_expected)

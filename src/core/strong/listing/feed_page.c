@@ -14,6 +14,7 @@ uint64_t feed_layout(const struct cluster_map *map, const struct map_keyspace *k
         primaries[slot] = map_keyspace_slot(keyspace, (uint16_t)slot)->primary;
         nodes |= node_bit(primaries[slot]);
     }
+    // A position in a feed is valid only for one process, so the layout also covers restarts.
     uint64_t layout = hash64(slice_of(primaries, sizeof primaries), keyspace->keyspace.id);
     for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id)) {
         const struct map_node *node = cluster_map_node(map, id);
@@ -97,9 +98,11 @@ static enum feed_state collect_events(const struct listings *listings, uint32_t 
     for (; *position != notifications->committed.last; ++*position) {
         if (out->length >= FEED_PAGE_BYTES_MAX)
             return FEED_HAS_MORE;
+        // A log that is too large for a reply counts as lost, like one that has been evicted.
         if (recent_after(&notifications->committed, *position, &log) != ERR_OK ||
             log.length > VALUE_BYTES_MAX)
             return FEED_HAS_GAP;
+        // A log belongs to one batch, so its first transaction shows the keyspace of all.
         for (struct cursor in = cursor_of(log);
              key_events_next_transaction(&in, &transaction) && transaction.id.keyspace == keyspace;)
             if (local_is_primary(listings->local,
@@ -174,6 +177,7 @@ bool feed_page_decode(struct slice bytes, struct feed_page *out)
     unsigned count = 0;
     while (feed_page_next(&rest, &commit, &position))
         count++;
+    // A page ends after the entry that reaches the limit, so it can exceed the limit by one key.
     return !rest.entries.failed && count <= FEED_PAGE_ENTRIES_MAX &&
            bytes.length <= FEED_PAGE_BYTES_MAX + 2 * LONG_KEY_BYTES_MAX;
 }

@@ -84,12 +84,15 @@ static void fetch_chunk(struct key_iterator *iterator, struct slice from)
     // Another replica can answer while the scrub restores a damaged entry.
     if (error != ERR_OK)
         iterator->error = error == ERR_CORRUPT ? ERR_RETRY : error;
+    // The scan has ended before the chunk was full, so the range has no more entries.
     iterator->is_last_chunk = iterator->entries_wanted > 0;
     iterator->unread = cursor_of(buf_slice(&iterator->chunk));
 }
 
 static bool seek_in_chunk(struct key_iterator *iterator, struct slice from, struct indexed_key *out)
 {
+    // `unread` stays in front of the entry that is found, because the next seek may need it again
+    // if a pending key comes first.
     for (struct cursor in = iterator->unread; cursor_left(&in) > 0; iterator->unread = in) {
         out->position = cursor_counted(&in);
         out->slot = cursor_u16_be(&in);

@@ -85,6 +85,7 @@ static void consider_tail(struct selection *selection, const struct tail *tail, 
     for (struct table_node *node = table_first(&tail->entries); node != NULL;
          node = table_next(&tail->entries, node)) {
         struct slice name = LIST_ITEM(node, struct tail_entry, node)->write.name;
+        // The keys of other keyspaces lie outside the range that `consider` accepts.
         if (store_key_kind(name) == RECORD_KEY &&
             slice_begins(key_position_of_record(name), prefix))
             consider(selection, name);
@@ -143,6 +144,7 @@ enum err prefix_search_run(struct listings *listings, const struct prefix_search
     if (!key_index_is_complete(listings->storage, search->keyspace) ||
         (common->hash == hash && search->now_ms < common->until_ms))
         return ERR_UNAVAILABLE;
+    // The index is sorted only by this many bytes. The listing compares each key's whole prefix.
     prefix.length = prefix.length < KEY_SORTED_BYTES ? prefix.length : KEY_SORTED_BYTES;
     out->names = memory_new(2 * search->wanted * sizeof *out->names);
     struct selection selection = {search, out, .entries_left = affordable_entries(search)};

@@ -72,6 +72,7 @@ void range_page_encode(struct buf *out, const struct range_page *page)
     slot_set_encode(out, &page->missing);
 }
 
+// A page comes from another node, and merging the pages of several nodes relies on their order.
 static bool is_sorted(struct slice entries)
 {
     struct cursor in = cursor_of(entries);
@@ -90,6 +91,7 @@ bool range_page_decode(struct slice bytes, struct range_page *out)
     out->entries = cursor_counted(&in);
     key_position_set(&out->next, decode_bytes(&in, KEY_POSITION_BYTES_MAX));
     slot_set_decode(&in, &out->missing);
+    // Only the position after all keys is longer than a record's name.
     return cursor_finish(&in) == ERR_OK && is_sorted(out->entries) &&
            (out->next.length <= LONG_NAME_BYTES || key_position_is_end(&out->next));
 }

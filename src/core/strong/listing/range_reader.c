@@ -47,6 +47,8 @@ static void set_bounds(struct reader *reader)
     key_position_set(&reader->from,
                      greater(query->from, greater(prefix, sorted_part(query->start))));
     key_position_after_prefix(&reader->end, prefix);
+    // Keys that share their sorted part with a long end key can lie on either side of it. The range
+    // includes them all, and is_requested compares the whole keys.
     if (query->end.length > KEY_SORTED_BYTES)
         key_position_after_prefix(&end, sorted_part(query->end));
     else
@@ -160,6 +162,7 @@ static bool add_indexed_key(struct reader *reader, const struct indexed_key *key
     struct store_key name;
     key_position_after(&reader->from, key->position);
     key_position_to_record(key->position, reader->request->keyspace, key->slot, &name);
+    // This node's copy of a missing slot may be outdated, so another node lists that slot.
     if (slot_set_has(&reader->page.missing, key->slot) ||
         !read_key(reader, store_key_slice(&name), &entry))
         return reader->error == ERR_OK;
@@ -170,6 +173,7 @@ static bool add_indexed_key(struct reader *reader, const struct indexed_key *key
     }
     range_entry_append(&reader->entries, &entry);
     reader->count++;
+    // The entry stands for all keys with this prefix, so the listing continues behind them.
     if (entry.is_prefix)
         key_position_after_prefix(&reader->from, entry.position);
     return true;

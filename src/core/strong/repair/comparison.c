@@ -33,6 +33,7 @@ static void conclude(struct storage *storage, struct digests *digests, uint64_t 
     struct slot_set equal = *slots;
     slot_set_subtract(&equal, differing);
     digests_confirm(digests, &equal);
+    // A group that differs does not show which of its slots does, so the first round marks none.
     for (unsigned slot = 0; round != COMPARE_GROUPS && slot_set_find(differing, &slot); slot++) {
         if (round == COMPARE_AGAIN || slot_health_of(&digests->health, slot) == SLOT_STALLED)
             digests_unconfirm(digests, slot);
@@ -162,6 +163,7 @@ static void send_round(struct comparison *comparison, struct effects *effects)
     struct shard *shard = sync_peer_shard(peer);
     const struct slot_set stalled =
         slot_health_select(&compared_digests(comparison)->health, SLOT_STALLED);
+    // An answer to the earlier request would refer to other groups, so the session changes.
     if (slot_set_overlaps(&peer->slots, &stalled)) {
         slot_set_subtract(&peer->slots, &stalled);
         sync_peer_begin(peer);
@@ -216,6 +218,8 @@ static void on_compared(struct comparison *comparison, struct slice bytes)
     slot_set_intersect(&differing, &comparison->peer.slots);
     const struct slot_set stalled =
         slot_health_select(&compared_digests(comparison)->health, SLOT_STALLED);
+    // A slot has stalled since the request, and must keep its digest. The repeated request leaves
+    // it out.
     if (in.failed || slot_set_overlaps(&differing, &stalled))
         return;
     conclude(comparison->catch_up->storage, compared_digests(comparison), comparison->round,

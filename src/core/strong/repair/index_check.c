@@ -123,6 +123,8 @@ bool index_check_step(struct index_check *check, struct storage *storage, struct
     const struct record_visitor visitor = {
         .stored = collect, .skips_values = true, .context = &collector};
     struct entries entries;
+    // Each pass checks the records whose index entries the previous pass has fetched, and then
+    // collects the next ones.
     while (background_is_ready(&storage->background, check->ticket)) {
         for (struct cursor in = cursor_of(buf_slice(&check->records)); cursor_left(&in) > 0;) {
             read_entries(storage, &in, &entries);

@@ -93,6 +93,8 @@ static void collect_older_copies(const struct storage *storage,
     struct older_copy older[OLDER_COPIES_MAX];
     struct readable_copy copy;
     unsigned count = 0;
+    // `missing` becomes the amount by which the primary's copies miss the fingerprint. Replacing
+    // one of them with an older copy changes their sum by the difference of the two terms.
     uint64_t missing = want->fingerprint;
     for (struct cursor in = cursor_of(want->names); cursor_left(&in) > 0;) {
         struct slice name = cursor_counted(&in);
@@ -201,12 +203,15 @@ static void on_copies(struct salvage *salvage, struct effects *effects,
         return;
     if (sum != copies->fingerprint && RULE(PROVE_COPY)) {
         // These copies prove nothing yet, but may do so together with those of other members.
+        // keep_newer compares with the stored notes, so its earlier writes must have reached the
+        // store.
         if (replication->storage->durable_token >= salvage->token)
             keep_newer(salvage, effects, copies);
         return;
     }
     salvage->rounds = 0;
     if (replication_check_primary(replication, shard) == ERR_OK) {
+        // Like any write, the restored records must wait until a down replica is removed (rule 42).
         if (shard->has_down_member)
             shard_want_shrink(replication, shard, shard->slot);
         else
@@ -315,6 +320,8 @@ void salvage_continue(struct salvage *salvage, struct effects *effects)
         if (salvage->rounds < DOUBLINGS_MAX)
             salvage->rounds++;
     }
+    // Placeholders of system records are given up only after every member had several chances to
+    // offer a copy.
     table->is_searched =
         salvage->rounds >= SEARCH_ROUNDS && cluster_map_live(map) == cluster_map_members(map);
     effects_wake(effects, salvage->due_us);

@@ -77,6 +77,7 @@ static void begin(struct scrub *scrub, struct effects *effects, bool is_urgent)
     scrub->is_urgent = is_urgent;
     scrub->began_us = effects->now_us;
     scrub->next_us = effects->now_us + INTERVAL_US;
+    // A random start lets a node that restarts often still cover all slots over time.
     scrub->first_window = (unsigned)rng_below(&scrub->catch_up->rng, WINDOWS);
     scrub->units = 0;
     (void)seek_keyspace(scrub, 0);
@@ -127,6 +128,8 @@ static bool step(struct scrub *scrub, struct effects *effects, struct budget *bu
         storage->integrity.unrepaired_pairs = scrub->tables.unrepaired;
         scrub->awaits_optimistic |= scrub->is_urgent || scrub->tables.has_lost_optimistic;
         scrub->phase = SCRUB_REPAIRS;
+        // A damaged index entry has just been removed, so another pass over the records restores
+        // it.
         if (scrub->tables.removed > 0)
             begin_indexes(scrub, effects, 0);
         else
@@ -163,6 +166,7 @@ static unsigned percent_of(const struct scrub *scrub)
 static void pace(struct scrub *scrub, uint64_t now_us, const struct budget *budget)
 {
     progress_report(budget->progress);
+    // A scrub that is behind its schedule ignores the disk's limit, but never that of the CPU.
     bool is_late = now_us - scrub->began_us > DURATION_US / 100 * (percent_of(scrub) + 1);
     uint64_t work_us = progress_work_us(budget->progress) - budget->began_us;
     uint64_t pause_for_cpu_us = work_us * TIME_PER_WORK;

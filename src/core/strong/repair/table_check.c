@@ -85,6 +85,7 @@ bool table_check_step(struct table_check *check, struct storage *storage, struct
         .pair = pass_pair, .damaged = visit_damaged, .context = &step};
     struct slice none = slice_of(NULL, 0);
     while (storage->durable_token >= check->token) {
+        // The notes are rewritten after the scan of STORE_META, which has removed the damaged ones.
         if (check->scan.table > STORE_META && rewrite_next_notes(check, storage, effects))
             break;
         if (check->scan.table == STORE_TABLE_COUNT)

@@ -150,6 +150,7 @@ static void fetch_next_pairs(struct table_scan *scan, struct background *backgro
     span.first = table_scan_position(scan);
     span.count = scan->ahead;
     background_fetch(background, &span, &scan->ticket);
+    // `retry` is reset whenever the scan passes a pair, so it counts only misses of the same pair.
     fetch_retry_add_miss(&scan->retry, false);
     scan->ahead = scan->ahead < STEP_ITEMS / AHEAD_GROWTH ? scan->ahead * AHEAD_GROWTH : STEP_ITEMS;
 }
@@ -167,6 +168,7 @@ enum scan_result table_scan_step(struct table_scan *scan, struct background *bac
         return SCAN_PAUSED;
     struct background_step step = {
         .scan = scan, .visitor = visitor, .budget = budget, .result = SCAN_FINISHED};
+    // The seek counts as one item, so that a series of empty ranges also spends the budget.
     budget_charge(budget, 0);
     enum err error = read_pairs(background->store, &span, &step);
     if (error == ERR_BUSY) {

@@ -48,7 +48,9 @@ void background_fetch(struct background *background, const struct store_span *sp
 void background_fetch_key(struct background *background, const struct store_span *span,
                           uint64_t *ticket);
 
-// Returns whether the fetches that have raised `ticket` are finished.
+// Returns whether the fetches that have raised `ticket` are finished. The store reports optional
+// fetches in their order, so a count is enough. Urgent ones can overtake each other and make a
+// ticket ready too early, which costs only another miss or a read from the disk.
 static inline bool background_is_ready(const struct background *background, uint64_t ticket)
 {
     return background->fetches_finished >= ticket;

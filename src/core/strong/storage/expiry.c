@@ -45,6 +45,7 @@ bool expiries_has(const struct expiries *expiries, uint32_t keyspace)
     for (unsigned i = 0; i < expiries->count; i++)
         if (expiries->keyspaces[i] == keyspace)
             return true;
+    // A full list may have overflowed, so it stands for all keyspaces.
     return expiries->count == KEYSPACES_MAX;
 }
 
@@ -135,6 +136,7 @@ enum err expiries_init(struct expiries *expiries, const struct store *store)
     struct first_entry first = {.found = true};
     uint32_t from = 0;
     *expiries = (struct expiries){.count = 0};
+    // Each scan reads one entry, and the next one begins at the following keyspace.
     while (first.found && expiries->count < KEYSPACES_MAX) {
         struct expiry_key name;
         first.found = false;

@@ -193,6 +193,9 @@ static bool is_comparable(const struct keyspace_counts *counts, const struct tal
            stamp_compare(counts->flushed, tally->flushed) == 0;
 }
 
+// Returns how many of a slot's missing keys were written after the unfinished flush (rule 61). The
+// counters omit flushed keys, so their excess over the tally is that number. If they cannot be
+// compared, the result names the flush without a count.
 struct keys_after_flush key_counts_missing(const struct storage *storage, const struct tally *tally,
                                            unsigned slot)
 {
@@ -251,6 +254,7 @@ void key_counts_on_map(struct storage *storage, struct effects *effects)
             counts->needs_recount |= has_flush;
             counts->is_changed |= has_flush;
         } else if (counts->needs_recount || (has_flush && !placement->keyspace.together)) {
+            // A flush ends before the slots separate, so its version no longer hides anything then.
             begin_scan(storage, effects, counts, placement->keyspace.together);
         }
     }
@@ -375,6 +379,7 @@ static bool load_count_note(void *context, struct slice name, struct slice value
     }
     if (in.failed) {
         counts->needs_recount = true;
+        // The next save then removes every note that can exist, and writes a full one.
         counts->note_count = NOTES_MAX;
     }
     return true;

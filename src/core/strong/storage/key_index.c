@@ -176,6 +176,7 @@ static struct index_scan *add_scan(struct storage *storage, struct effects *effe
         return scan;
     bool is_outdated = error == ERR_OK && slice_equal(note, slice_of_text(NOTE_NOT_MAINTAINED));
     begin_phase(effects, scan, is_outdated ? REMOVING : BUILDING);
+    // Any other note is the position at which an interrupted build continues.
     if (error == ERR_OK && note.length >= STORE_KEY_PREFIX_BYTES &&
         note.length <= STORE_KEY_BYTES_MAX)
         table_scan_seek(&scan->records.scan, note);
@@ -229,6 +230,7 @@ static enum key_index_state state_of(const struct storage *storage, const struct
         return is_durable ? KEY_INDEX_READY : KEY_INDEX_STARTING;
     if (!scan->is_wanted)
         return scan->phase == REMOVED && is_durable ? KEY_INDEX_OFF : KEY_INDEX_BUILDING;
+    // A small keyspace is indexed within a few steps, so listings wait that long before they fail.
     return scan->steps < STARTING_STEPS && !storage_is_full(storage) ? KEY_INDEX_STARTING
                                                                      : KEY_INDEX_BUILDING;
 }

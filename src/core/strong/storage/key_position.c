@@ -39,12 +39,15 @@ void key_position_after(struct key_position *out, struct slice position)
 {
     CHECK(position.length < sizeof out->bytes);
     key_position_set(out, position);
+    // Appending a zero yields the lowest position above the given one.
     out->bytes[out->length++] = 0;
 }
 
 void key_position_after_prefix(struct key_position *out, struct slice prefix)
 {
     key_position_set(out, prefix);
+    // The lowest position above all extensions of the prefix is the prefix with its last byte
+    // incremented. A byte of 0xff cannot be incremented, so it is dropped.
     while (out->length > 0 && out->bytes[out->length - 1] == UINT8_MAX)
         out->length--;
     if (out->length > 0)

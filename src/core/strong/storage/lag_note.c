@@ -14,6 +14,7 @@ enum err lag_note_load(struct lag_note *note, const struct store *data)
     if (error != ERR_OK)
         return error == ERR_NOT_FOUND ? ERR_OK : error;
     buf_append_slice(&note->bytes, bytes);
+    // The result of decoding one keyspace is unused, but the decoder validates the whole note.
     return lag_note_decode(bytes, 0, limits) ? ERR_OK : ERR_CORRUPT;
 }
 
@@ -54,6 +55,8 @@ void lag_note_update(struct lag_note *note, struct effects *effects, const struc
     for (unsigned i = 0; i < map->keyspace_count; i++)
         encode_keyspace(&bytes, map, &map->keyspaces[i], self);
     CHECK(!bytes.overflown);
+    // Early acknowledgments stop until `token` is synced, so an unchanged note is not written
+    // again.
     if (!slice_equal(buf_slice(&bytes), buf_slice(&note->bytes))) {
         if (bytes.length > 0)
             effects_put(effects, EFFECT_DATA, STORE_META, slice_of_text(NOTE_LAG),

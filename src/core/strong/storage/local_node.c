@@ -38,6 +38,9 @@ bool local_holds(const struct local_node *local, uint32_t keyspace, unsigned slo
 bool local_serves(const struct local_node *local, uint32_t keyspace, uint16_t slot)
 {
     const struct replica_set *set = local_slot(local, keyspace, slot);
+    // Every commit needs all in-sync replicas, and no map removes a node from the set while it has
+    // a lease (rules 8 and 17). Such a node thus has every acknowledged write, unless it has
+    // restarted and not yet seen the takeover that returns the writes of a rollback (rule 32).
     return local->live && agreement_serves(local->agreement) && set != NULL &&
            node_set_has(set->in_sync, local->self) &&
            !node_set_has(local->awaited_primaries, set->primary);

@@ -35,6 +35,8 @@ enum err lost_notes_load(struct storage *storage)
     enum err error =
         storage->data->ops->scan(storage->data->self, STORE_META, slice_of_text(NOTE_LOST),
                                  slice_of(NULL, 0), load_lost_note, table, &scan_skipping_damaged);
+    // The loop runs backwards because a removal shifts the later entries. An unreadable record
+    // keeps its entry, because it is about to get a placeholder again.
     for (size_t i = table->count; i-- > 0;) {
         struct record record;
         enum err read = tail_read(&storage->tail, NULL, lost_name(table->records[i]), &record);
@@ -66,6 +68,8 @@ bool lost_notes_read_copy(const struct storage *storage, struct slice name,
     const struct tail_entry *entry = tail_find(&storage->tail, name);
     if (digests == NULL)
         return false;
+    // After a resolved rollback, one version can stand for two values (rule 53). The version of
+    // such a copy proves nothing until the slot has been compared with another replica.
     *out = (struct readable_copy){.is_ambiguous =
                                       digests->generation > 0 &&
                                       slot_set_has(&digests->unconfirmed, store_key_slot(name))};
@@ -104,6 +108,7 @@ void lost_notes_add(struct storage *storage, struct effects *effects, struct sli
 {
     struct lost_record *lost = lost_table_put(&storage->integrity.lost, name, fingerprint);
     struct readable_copy copy;
+    // The note already has the readable record if one placeholder replaces another.
     if (!lost->has_copy)
         write_note(storage, effects, lost,
                    lost_notes_read_copy(storage, name, &copy) && RULE(KEEP_COPY) ? &copy : NULL);

@@ -63,6 +63,9 @@ void lost_records_replace(struct storage *storage, struct effects *effects)
     (void)effects_token(effects, EFFECT_DATA);
 }
 
+// Returns the sum of the digest terms of the records that are being declared lost (rule 75).
+// `missing` is the digest minus the stored records. The new placeholders were among those, so their
+// terms are added back.
 static uint64_t fingerprint_of(struct lost_span span, const struct slot_loss *loss)
 {
     uint64_t sum = loss->missing;
@@ -74,7 +77,8 @@ static uint64_t fingerprint_of(struct lost_span span, const struct slot_loss *lo
         sum += digest_term(hash64(name, 0), lost_version(0));
         keys += store_key_kind(name) == RECORD_KEY;
     }
-    // If a flushed key's placeholder may outlast the flush, no copy may restore it.
+    // If a flushed key's placeholder may outlast the flush, no copy may restore it. The inverted
+    // sum matches none.
     bool may_include_flushed = loss->later.flush != 0 && keys > loss->later.count;
     return may_include_flushed ? ~sum : sum;
 }
@@ -87,6 +91,8 @@ void lost_records_declare(struct storage *storage, struct effects *effects, uint
     for (size_t i = 0; i < span.count; i++) {
         struct slice name = lost_name(span.records[i]);
         const struct tail_entry *entry = tail_find(&storage->tail, name);
+        // An uncommitted write is already replacing the placeholder, and only replication may
+        // change it.
         if (span.records[i]->fingerprint == 0 && gets_placeholder(name) &&
             (entry == NULL || entry->is_committed))
             replace_record(storage, effects, name, fingerprint, loss->later.flush);

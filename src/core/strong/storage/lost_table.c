@@ -54,6 +54,7 @@ struct lost_record *lost_table_put(struct lost_table *table, struct slice name,
                 (table->count++ - at) * POINTER_BYTES);
         table->records[at] = lost;
     }
+    // A new fingerprint can match copies that were useless before, so salvage.c searches again.
     if (table->records[at]->fingerprint != fingerprint) {
         table->declarations++;
         table->is_searched = false;

@@ -11,6 +11,7 @@ bool prefetch_span(struct prefetch *prefetch, const struct store_span *span)
 {
     if (!prefetch_may_wait(prefetch) || store_is_cached(prefetch->tail->store, span))
         return false;
+    // A span without a count is a single record, which a read takes from the tail if it is there.
     if (span->count == 0 && tail_find(prefetch->tail, span->first) != NULL)
         return false;
     prefetch_start(prefetch, span);

@@ -52,6 +52,9 @@ static struct prefix prefix_of(const struct prefix_job *job, const struct notes 
                                const struct digests *digests, unsigned slot)
 {
     struct stamp newest = job->newest[slot];
+    // A deleted record leaves no version behind, so `swept` has that of the slot's newest delete. A
+    // catch-up stores the primary's newest version of any slot there instead. A `swept` above all
+    // writes that this store knows may therefore be too high for this slot.
     bool is_estimate = notes->swept[slot].counter > newest.counter;
     struct stamp greatest =
         stamp_compare(notes->swept[slot], newest) > 0 ? notes->swept[slot] : newest;
@@ -61,7 +64,10 @@ static struct prefix prefix_of(const struct prefix_job *job, const struct notes 
     bool predates_keyspace = notes->is_older && stamp_is_zero(greatest);
     if (!has_served_slot && !predates_keyspace)
         return (struct prefix){.exists = false};
-    // The versions of one slot differ in their counters, unless they are from store format 2.
+    // The digests keep only the counter of a version, so the ID is dropped from `swept` too. The
+    // versions of one slot differ in their counters, unless they are from store format 2. Beside a
+    // replica that has scanned the slot and reports an ID, an equal copy then looks shorter. That
+    // can cost a needless catch-up, but never makes a copy seem to have a write that it lacks.
     if (!slot_set_has(&job->scanned, slot))
         greatest.id = 0;
     bool has_digest = digests != NULL && digests_are_certain(digests, slot);
@@ -121,6 +127,7 @@ void prefix_answer_tick(struct storage *storage, struct effects *effects)
 void prefix_answer_begin(struct storage *storage, struct effects *effects, uint64_t peer,
                          const struct message_prefix_want *want, bool is_intact)
 {
+    // One answer covers all slots, so a valid request begins at slot 0.
     if (want->keyspace > UINT32_MAX || want->slot != 0 || storage->prefix_job != NULL)
         return;
     struct prefix_job *job = memory_zeroed(1, sizeof *job);

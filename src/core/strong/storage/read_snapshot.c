@@ -62,6 +62,8 @@ static struct version *read_version(const struct read_snapshots *snapshots,
     const struct store_span span = {.table = STORE_RECORDS, .first = name};
     struct record record;
     enum err error = ERR_BUSY;
+    // A write must not wait for the disk on behalf of a read, so an uncached version is given up. A
+    // complete snapshot is the exception, because its read has already had to start over.
     if (entry != NULL || snapshots->complete_count > 0 ||
         store_is_cached(snapshots->tail->store, &span))
         error = tail_read(snapshots->tail, entry, name, &record);
@@ -96,6 +98,7 @@ void read_snapshots_save(struct read_snapshots *snapshots, const struct tail_ent
     list_append(&version->history->versions, &version->history_link);
     list_append(&snapshots->versions, &version->link);
     snapshots->bytes += version->size;
+    // Closing the oldest snapshot frees the versions that only it could see.
     while (LIMIT_REACHED(SAVED_VERSION_BYTES, snapshots->bytes, snapshots->bytes_max + 1)) {
         struct read_snapshot *oldest = snapshot_of(snapshots->open.next);
         oldest->is_lost = true;
@@ -154,6 +157,7 @@ void read_snapshot_close(struct read_snapshot *snapshot)
 static const struct saved_version *find_in(struct read_snapshot *snapshot, struct history *history)
 {
     struct version *found = version_of(history->versions.next);
+    // The oldest version is too old for this snapshot, so the backward search stops before it.
     if (found->sequence < snapshot->sequence) {
         found = NULL;
         for (struct list *link = history->versions.previous;
@@ -202,6 +206,7 @@ static void visit_record(struct snapshot_scan *scan, struct slice name, const st
                       (record == NULL || record->dead || scan->visit(scan->context, name, record));
 }
 
+// A record that was deleted after the snapshot was opened exists only among the saved versions.
 static void visit_deleted_before(struct snapshot_scan *scan, struct slice name)
 {
     while (scan->continues && scan->history != NULL &&

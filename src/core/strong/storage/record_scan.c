@@ -45,11 +45,13 @@ static bool visit_scanned_pair(void *context, struct slice name, struct slice by
     struct record record;
     if (!store_key_is_valid(name) || record_decode(bytes, &record) != ERR_OK)
         return report_damaged_record(step, name);
+    // The scan stops here, so that record_scan_step can seek over the unwanted slots.
     if (!is_wanted(visitor, name))
         return false;
     const struct txn_former version = txn_former_of(&record);
     if (visitor->stored != NULL)
         step->is_stopped = !visitor->stored(visitor->context, name, &record, bytes);
+    // A record in the tail is newer than the stored one, and visit_tail reports it instead.
     else if (!record.dead && tail_find(&step->storage->tail, name) == NULL)
         visitor->queued(visitor->context, name, &version);
     return !step->is_stopped;
@@ -105,6 +107,8 @@ enum scan_result record_scan_step(struct record_scan *scan, struct storage *stor
                      ? table_scan_step(&scan->scan, background, store_key_slice(&scan->end), &pairs,
                                        budget)
                      : SCAN_FINISHED;
+    // The tail is visited in the same step as the stored records of this range, so no write can
+    // move a record between the two and have it counted twice or not at all.
     if (visitor->stored == NULL && record_scan_has_passed(scan, table_scan_position(&start)))
         visit_tail(&step, table_scan_position(&start), record_scan_position(scan));
     return result;

@@ -17,6 +17,7 @@ struct repeat_name repeats_name(uint32_t keyspace, uint16_t slot, unsigned place
 void repeats_put(struct effects *effects, uint32_t keyspace, uint16_t slot, struct slice note)
 {
     struct cursor in = cursor_of(note);
+    // A note is the hash of the key, followed by the operation.
     (void)cursor_u64_be(&in);
     unsigned place = (unsigned)(done_operation_decode(&in).id.low % REPEATS_PER_SLOT);
     struct repeat_name name = repeats_name(keyspace, slot, place);
@@ -29,6 +30,7 @@ void repeats_on_retired(struct effects *effects, uint32_t keyspace, uint16_t slo
     struct buf note;
     struct cursor in = cursor_of(record->done);
     buf_init(&note, REPEAT_BYTES);
+    // `done` lists the earlier operations. The record's own comes last, if it was idempotent.
     while (cursor_left(&in) > 0 || record->repeatable) {
         bool own = cursor_left(&in) == 0;
         struct done_operation done = own ? done_operation_of(record) : done_operation_decode(&in);
@@ -46,6 +48,7 @@ enum err repeats_read(const struct store *store, struct slice name, struct recor
 {
     struct slice tagged = store_key_name(name);
     struct repeat_name note;
+    // The name of the replicated record is the tag SYSTEM_DONE and the number of the entry.
     if (tagged.length != 2 || tagged.bytes[0] != SYSTEM_DONE)
         return ERR_NOT_FOUND;
     note = repeats_name(store_key_keyspace(name), store_key_slot(name), tagged.bytes[1]);

@@ -33,6 +33,8 @@ static void judge(struct storage *storage, struct digests *digests, unsigned slo
     enum slot_health health = slot_health_of(&digests->health, slot);
     bool is_damaged = health != SLOT_INTACT;
     bool matches = found->sum == digests->sums[slot];
+    // A slot without a digest, or one whose digest is given up, takes the sum of its records. That
+    // sum would include any damage, so it counts only after another replica has confirmed it.
     if (slot >= digests->built || (!matches && slot_health_replaces_digest(health))) {
         digests->sums[slot] = found->sum;
         digests->sizes[slot] = found->size;
@@ -59,6 +61,8 @@ static void finish(struct storage *storage, struct effects *effects, struct dige
     for (unsigned slot = 0; slot_set_find(&tally->slots, &slot); slot++) {
         const struct slot_tally *found = &tally->of[slot % TALLY_SLOTS];
         if (tally == &storage->check) {
+            // The difference to the digest is the sum over the lost records, so it is taken before
+            // `judge` replaces the digest.
             if (slot_health_of(&digests->health, slot) == SLOT_ACCEPTING)
                 losses[slot % TALLY_SLOTS] = (struct slot_loss){
                     digests->sums[slot] - found->sum, key_counts_missing(storage, tally, slot)};
@@ -71,6 +75,7 @@ static void finish(struct storage *storage, struct effects *effects, struct dige
             slot_set_add(&digests->to_check, slot);
             storage->needs_tick = true;
         }
+        // The counts and sizes below are corrected only from records that match the digest.
         if (found->sum != digests->sums[slot])
             slot_set_remove(&tally->slots, slot);
     }

@@ -82,6 +82,7 @@ void storage_expect_keys(const struct storage *storage, uint32_t keyspace, const
         cache_index_prefetch(&storage->cache.index, hashes[i]);
     }
     store->ops->expect(store->self, STORE_RECORDS, slices, count);
+    // The lookup is made only for its side effect, which loads the record into the CPU cache.
     for (size_t i = 0; i < cached_count; i++)
         (void)cache_index_find(&storage->cache.index, hashes[i]);
 }

@@ -12,6 +12,7 @@ void tally_begin(struct tally *tally, uint32_t keyspace, const struct slot_set *
     tally->is_running = true;
     tally->keyspace = keyspace;
     tally->flushed = flushed;
+    // A tally has room for one aligned window of TALLY_SLOTS slots.
     for (unsigned slot = first; slot / TALLY_SLOTS == first / TALLY_SLOTS; slot++)
         slot_set_add(&tally->slots, slot);
     if (slots != NULL)
@@ -26,6 +27,7 @@ void tally_count(struct tally *tally, struct slice name, const struct txn_former
     slot->sum += (uint64_t)sign * digest_term(hash64(name, 0), version->stamp);
     slot->size += sign * size_of_record(name, version);
     slot->lost += version_is_lost(version->stamp) ? (uint32_t)sign : 0;
+    // The digest covers all records, but the key counts only the user keys that no flush hides.
     if (store_key_kind(name) != RECORD_KEY || version->stamp.counter < tally->flushed.counter)
         return;
     slot->keys += (uint32_t)sign;
@@ -40,6 +42,7 @@ static bool has_slot_of(const struct tally *tally, struct slice name)
 
 void tally_on_write(struct tally *tally, const struct txn_write *write)
 {
+    // The scan will see a write that lies ahead of it, so applying that here would count it twice.
     if (!has_slot_of(tally, write->name) || !record_scan_has_passed(&tally->scan, write->name))
         return;
     const struct txn_former next = txn_former_of(&write->record);
