@@ -143,16 +143,16 @@ static void on_pipeline_replies(void *context, struct cursor replies)
                        workload_draw(workload, SENDERS));
 }
 
-static void send_series(struct workload *workload, unsigned index)
+// A sender without a connection connects to `node`. Its steps have the first `kind_count` kinds.
+static void send_steps(struct workload *workload, struct sender *sender, struct sim_node *node,
+                       size_t kind_count)
 {
     struct pipelines *pipelines = workload->state;
-    struct sender *sender = &pipelines->senders[index];
     if (sender->series != NULL || pipelines->count == SERIES_MAX)
         return;
     if (sender->client.connection == NULL)
-        sender->client = (struct redis_client){.node = workload_any_node(workload),
-                                               .on_replies = on_pipeline_replies,
-                                               .context = sender};
+        sender->client = (struct redis_client){
+            .node = node, .on_replies = on_pipeline_replies, .context = sender};
     struct series *series = sender->series = &pipelines->all[pipelines->count++];
     sender->workload = workload;
     *series = (struct series){.sent_us = workload_now_us(workload)};
@@ -160,7 +160,7 @@ static void send_series(struct workload *workload, unsigned index)
     series->step_count = 1 + workload_draw(workload, STEPS_MAX);
     choose_keys(workload, series);
     for (struct step *step = series->steps; step < series->steps + series->step_count; step++) {
-        unsigned kinds = 1 + workload_draw(workload, sizeof step_kinds / sizeof *step_kinds);
+        unsigned kinds = 1 + workload_draw(workload, kind_count);
         step->kind = &step_kinds[workload_draw(workload, kinds)];
         step->outcome = ERR_UNKNOWN;
         step->key = workload_draw(workload, PIPELINES_KEYS);
@@ -171,6 +171,28 @@ static void send_series(struct workload *workload, unsigned index)
                       sender->client.node->index + 1);
     workload->pending++;
     redis_client_send(&sender->client);
+}
+
+static void send_series(struct workload *workload, unsigned index)
+{
+    struct pipelines *pipelines = workload->state;
+    send_steps(workload, &pipelines->senders[index], workload_any_node(workload),
+               sizeof step_kinds / sizeof *step_kinds);
+}
+
+// All idle senders increment at one node at once, so that their writes share a request (rule 100).
+static void send_together(struct workload *workload)
+{
+    struct pipelines *pipelines = workload->state;
+    struct sim_node *node = pipelines->senders[0].client.connection != NULL
+                                ? pipelines->senders[0].client.node
+                                : workload_any_node(workload);
+    for (struct sender *sender = pipelines->senders; sender < pipelines->senders + SENDERS;
+         sender++) {
+        if (sender->series == NULL && sender->client.node != node)
+            redis_client_disconnect(&sender->client);
+        send_steps(workload, sender, node, 1);
+    }
 }
 
 static const char *key_of(struct workload *workload, const struct series *series, unsigned key)
@@ -212,7 +234,10 @@ static void on_pipelines_map(struct workload *workload, const struct cluster_map
 
 static void pipelines_act(struct workload *workload)
 {
-    send_series(workload, workload_draw(workload, SENDERS));
+    if (workload_draw(workload, 4) == 0)
+        send_together(workload);
+    else
+        send_series(workload, workload_draw(workload, SENDERS));
 }
 
 // Returns why the final counters contradict the replies, or NULL. Consumes `counters`.
