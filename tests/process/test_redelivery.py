@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import ctypes
+import os
 import signal
 import socket
 import struct
@@ -151,3 +152,12 @@ class Redelivery(cluster.ClusterTest):
         self.interrupt_workers(3, taken, self.remove)
         self.await_timeouts()
         self.assertCountEqual(taken + [int(job) for job in self.client().lrange("jobs", 0, -1)], jobs)
+
+    def test_a_stop_does_not_wait_for_a_node_that_has_exited(self) -> None:
+        """The last health report of that node stays current for a whole lease, and `cluster stop` waits no longer."""
+        nodes = self.new_cluster(3)
+        nodes.succeed("keyspaces", "change", "default", "--pops", "redeliver")
+        pid = nodes.pid(3)
+        os.kill(pid, signal.SIGTERM)
+        cluster.wait_for("node 3 exits", lambda: not cluster.is_alive(pid))
+        nodes.stop()

@@ -85,7 +85,9 @@ static bool is_stop_permitted(const struct resp *resp)
     if (self == NULL || !stops_need_permits(host_map(resp->host)) || !RULE(AWAIT_PERMITS))
         return true;
     const struct health *health = host_health(resp->host);
-    node_set others = health_gateways(health) & ~node_bit(self->id);
+    // The last report of a member that has stopped stays current for a lease.
+    node_set others =
+        health_gateways(health) & cluster_map_live(host_map(resp->host)) & ~node_bit(self->id);
     for (node_id id = node_set_first(others); id != NODE_NONE; id = node_set_after(others, id))
         if (!node_set_has(health->members[id].status.gateway.permitted_stops, self->id))
             return false;
