@@ -12,7 +12,7 @@
 #define CUTOFF_SAMPLES 512u
 // About one in this many keys is below the cutoff, so the scan visits that many per eviction.
 #define CUTOFF_DIVISOR 4u
-// The same for cutoff_end_unordered_round. Such a rank protects a key for longer than recency does,
+// The same for cutoff_end_unordered_round. Its ranks protect a key for longer than recency does,
 // so more of the keys must be safe.
 #define CUTOFF_UNORDERED_DIVISOR 10u
 

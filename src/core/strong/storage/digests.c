@@ -48,6 +48,7 @@ void digests_release(struct storage *storage)
 
 void digests_note_catch_up(struct digests *digests, unsigned slot, struct stamp version)
 {
+    // From now on, the version in prefix.h stands for the slot. An empty slot needs none.
     bool has_later_write = digests->newest[slot] > version.counter;
     bool was_never_written = digests->newest[slot] == 0 && digests->sums[slot] == 0;
     if (has_later_write || was_never_written)
@@ -60,6 +61,7 @@ void digests_confirm(struct digests *digests, const struct slot_set *slots)
 {
     struct slot_set confirmed = digests->unconfirmed;
     slot_set_intersect(&confirmed, slots);
+    // The records of a damaged slot do not match its sum, so agreeing sums prove nothing.
     slot_set_subtract(&confirmed, &digests->health.damaged);
     slot_set_subtract(&digests->unconfirmed, &confirmed);
     slot_set_unite(&digests->changed, &confirmed);

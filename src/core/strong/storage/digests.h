@@ -21,6 +21,7 @@
 // The number of notes in which a keyspace's digests are stored at most (digest_notes.h).
 #define DIGEST_NOTES (SLOTS / 32u)
 
+// Below the counter of every write, but not 0, which means unknown.
 #define NEWEST_CAUGHT_UP 1u
 
 struct storage;

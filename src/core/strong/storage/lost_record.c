@@ -22,8 +22,10 @@ static bool gets_placeholder(struct slice name)
 }
 
 // The full text of a long key is lost with its record, so its stored name stands in for it.
-// A placeholder without a fingerprint is part of the damage, so the digest does not count it.
-// `flush` is the counter of the FLUSHDB that must spare the placeholder, or 0.
+// A placeholder without a fingerprint is part of the damage, so the digest keeps the term of the
+// original record. A tally of the stored records counts the placeholder instead.
+// `flush` is the counter of the FLUSHDB that must spare the placeholder, or 0. A placeholder has no
+// operation, so that field holds it (core/txn/keys.h).
 static void replace_record(struct storage *storage, struct effects *effects, struct slice name,
                            uint64_t fingerprint, uint64_t flush)
 {
@@ -77,6 +79,7 @@ static uint64_t fingerprint_of(struct lost_span span, const struct slot_loss *lo
         sum += digest_term(hash64(name, 0), lost_version(0));
         keys += store_key_kind(name) == RECORD_KEY;
     }
+    // If more keys are lost than were written after the last flush, some of them were flushed.
     // If a flushed key's placeholder may outlast the flush, no copy may restore it. The inverted
     // sum matches none.
     bool may_include_flushed = loss->later.flush != 0 && keys > loss->later.count;
@@ -150,6 +153,7 @@ void lost_records_review(struct storage *storage, struct effects *effects,
         if (store_key_keyspace(name) != tally->keyspace ||
             !slot_set_has(&tally->slots, store_key_slot(name)))
             continue;
+        // Only the first records are listed for the operator, with their collections once known.
         if (has_vanished(&storage->tail, name))
             lost_notes_remove(storage, effects, name);
         else if (i < INTEGRITY_LISTED_MAX &&
