@@ -29,8 +29,10 @@ size_t integer_write(int64_t value, char out[INTEGER_TEXT_BYTES_MAX])
     for (uint64_t bound = 10; magnitude >= bound && length < INTEGER_TEXT_BYTES_MAX; bound *= 10)
         length++;
     out[0] = '-';
-    for (size_t end = length; end > sign_bytes; end--, magnitude /= 10)
-        out[end - 1] = (char)('0' + magnitude % 10);
+    char *digit = out + length;
+    do
+        *--digit = (char)('0' + magnitude % 10);
+    while ((magnitude /= 10) != 0);
     return length;
 }
 
