@@ -74,6 +74,7 @@ class WrongTimeOfDay(unittest.TestCase):
         self.assertEqual(created.status, 201, created)
         path = "/v1/kv/notes/"
         self.assertEqual(asked.ask("PUT", f"{path}old?ttl={2 * HOUR_S}", b"text").status, 201)
+        cluster.wait_for("the others have the key", lambda: all(self.status(node, "old") == 200 for node in OTHERS))
         cluster.wait_for("the others tell their time", lambda: len(self.clocks_known()) == len(OTHERS))
         self.set_clock(3 * HOUR_S)
         cluster.wait_for("the log names the clock", lambda: "ahead of most other nodes" in self.cluster.log(WRONG))
