@@ -15,6 +15,14 @@ import { PHONE } from "./usable.mjs";
 const [node] = nodes;
 const { BRUSIO_FILES: DIRECTORY, BRUSIO_SPARE: SPARE, BRUSIO_PROGRAM: DAEMON } = process.env;
 const LINK = "https://example.org/film";
+const LAZY_VIEWS = [
+    "people/people",
+    "people/accept",
+    "people/devices",
+    "people/moderation",
+    "files/import",
+    "files/export",
+];
 const run = promisify(execFile);
 const brusio = (directory, ...words) => run(join(DAEMON, "../brusio"), [...words, "--dir", directory]);
 
@@ -25,9 +33,11 @@ class Network {
     losesCreation = false;
     isSilent = false;
     ignored = [];
+    requested = [];
     open = new Set();
 
     intercept = (response, next) => {
+        this.requested.push(response.req.url);
         if (this.isSilent) return this.ignored.push(response.req.url);
         if (this.status) return response.writeHead(this.status).end("{}");
         this.open.add(response);
@@ -130,6 +140,10 @@ test("a retry does not revive a note, and a new invitation does not strand one",
 
 test("the page catches up when new connections work, although the old ones stay silent", () =>
     withPhone("tunnel", async ({ page, network, send, expectEverywhere }) => {
+        // Files that are still being fetched in advance would occupy the connections of the requests below.
+        await until(() => network.requested.includes("/page/people/accept.js"));
+        await page.evaluate((names) => Promise.all(names.map((name) => import(`/page/${name}.js`))), LAZY_VIEWS);
+        assert.ok(!network.requested.includes("/page/cluster/cluster.js"), "a guest fetches the operator's views");
         network.isSilent = true;
         await page.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
         await postOffline(page, "from the train");

@@ -15,10 +15,16 @@ import { useOutboxDelivery } from "./offline/outbox.js";
 import { ReleaseBanner, useReleaseChecks } from "./offline/release.js";
 import { userOf, useStored } from "./offline/storage.js";
 
+// A guest cannot open these views. On a phone, their files would cost data and occupy the browser's few connections.
+let onOperator = () => {};
+/** @type {Promise<void>} */
+const isOperator = new Promise((resolve) => (onOperator = resolve));
+
+const Cluster = lazy(async () => (await import("./cluster/cluster.js")).Cluster, isOperator);
+const Keys = lazy(async () => (await import("./keys/keys.js")).Keys, isOperator);
+const Console = lazy(async () => (await import("./keys/console.js")).Console, isOperator);
+
 const People = lazy(async () => (await import("./people/people.js")).People);
-const Cluster = lazy(async () => (await import("./cluster/cluster.js")).Cluster);
-const Keys = lazy(async () => (await import("./keys/keys.js")).Keys);
-const Console = lazy(async () => (await import("./keys/console.js")).Console);
 const Accept = lazy(async () => (await import("./people/accept.js")).Accept);
 
 /** @param {Access} access */
@@ -65,6 +71,7 @@ function SignedIn({ route, session, signOut }) {
     const access = accessOf(session);
     useReleaseChecks();
     useEffect(() => forgetTabState, []);
+    if (!access.isGuest) onOperator();
     const views = viewsOf(access);
     const startView = useStartView(access);
     const view = views.find((each) => each.name === (route[0] || startView)) ?? views[0];

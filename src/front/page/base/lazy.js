@@ -9,9 +9,10 @@ const LOAD_ERROR = new Error("This view failed to load. Reload the page, or open
  * Returns a component that renders the view once `load` has fetched it.
  * @template {object} Props
  * @param {() => Promise<(props: Props) => Children>} load
+ * @param {Promise<void>} isWanted the view is not fetched in advance before this resolves
  * @returns {(props: Props) => Children}
  */
-export function lazy(load) {
+export function lazy(load, isWanted = Promise.resolve()) {
     /** @typedef {(props: Props) => Children} View */
     /** @type {Promise<View> | null} */
     let loading = null;
@@ -25,7 +26,7 @@ export function lazy(load) {
             loading = null; // The next call retries.
         }
     };
-    addEventListener("load", () => setTimeout(start, PREFETCH_DELAY_MS));
+    addEventListener("load", () => isWanted.then(() => setTimeout(start, PREFETCH_DELAY_MS)));
     return function Lazy(props) {
         const [isSettled, setSettled] = useState(false);
         // Always render again, even if the view is already loaded: it may have finished loading after the last render.
