@@ -3,11 +3,12 @@
 
 #include "base/check.h"
 #include "front/resp/topology/sentinel.h"
+#include "sim/cluster/environment.h"
 #include "sim/workloads/workload.h"
 #include <stdlib.h>
 #include <string.h>
 
-enum { SENTINELS_POLL_US = 500 * 1000, SENTINELS_POLLS_MAX = 20 };
+enum { SENTINELS_POLL_US = 500 * 1000, SENTINELS_POLLS_MAX = 20, ROUND_US_MAX = 5 * 1000 * 1000 };
 
 struct sentinels {
     uint32_t named; // one bit for each node index
@@ -63,7 +64,11 @@ static void sentinels_check(struct workload *workload)
         *sentinels = (struct sentinels){0};
         for (unsigned i = 0; i < cluster->node_count; i++)
             discover_at(workload, &cluster->nodes[i]);
-        workload_wait(workload, SENTINELS_POLL_US);
+        // On slow disks, the writes of one round would otherwise queue behind those of the last.
+        uint64_t end_us = workload_now_us(workload) + environment_scaled_us(cluster, ROUND_US_MAX);
+        do
+            workload_wait(workload, SENTINELS_POLL_US);
+        while (workload->pending > 0 && workload_now_us(workload) < end_us);
         if (sentinels->writes == cluster->node_count && __builtin_popcount(sentinels->named) == 1)
             return;
     }
