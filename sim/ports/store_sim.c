@@ -416,7 +416,7 @@ static enum err store_get(void *self, enum store_table table, struct slice key, 
     if (store->read_error != ERR_OK)
         return store->read_error;
     const struct pair *pair = pairs_find(&store->seen[table], key);
-    if (pair != NULL)
+    if (pair != NULL && table == STORE_RECORDS)
         store->reads++;
     if (mode->avoids_disk && refuses_read(store, table, key))
         return ERR_BUSY;
@@ -461,7 +461,8 @@ static enum err store_scan(void *self, enum store_table table, struct slice firs
         if (end.length > 0 && slice_compare(pairs->items[i]->key, end) >= 0)
             break;
         const struct pair *pair = pairs->items[i];
-        store->reads++;
+        if (table == STORE_RECORDS)
+            store->reads++;
         bool is_corrupt = slice_equal(pair->value, STORE_SIM_CORRUPT_VALUE);
         if (mode->avoids_disk && refuses_read(store, table, pair->key))
             error = ERR_BUSY;

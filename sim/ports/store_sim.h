@@ -62,7 +62,7 @@ void store_sim_simulate_misses(struct store_sim *store, unsigned miss_one_in, bo
 // From now on, every record is cached.
 void store_sim_end_misses(struct store_sim *store);
 
-// Returns how often a lookup or a scan has reached a stored pair, including cache misses.
+// Returns how often a lookup or a scan has reached a stored record, including cache misses.
 uint64_t store_sim_reads(const struct store_sim *store);
 
 // Returns how many syncs the store has begun. One sync can cover several batches.
