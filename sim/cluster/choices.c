@@ -170,14 +170,6 @@ void choices_draw(struct choices *choices, uint64_t seed)
     if (choices->of[CHOICE_IDLE_HOURS] != 0 && !choices->is_pinned[CHOICE_KEYSPACE_COUNT] &&
         choices->of[CHOICE_KEYSPACE_COUNT] > IDLE_KEYSPACES_MAX)
         choices->of[CHOICE_KEYSPACE_COUNT] = IDLE_KEYSPACES_MAX;
-    // A smaller account holds fewer requests than there are workers. With slow commits, their
-    // retries would overload even a healthy cluster.
-    enum { WORKERS_ACCOUNT_KIB_MIN = 16, WORKERS_SLOW_COMMIT_US = 200 * 1000 };
-    unsigned *account_kib = &choices->of[CHOICE_ACCOUNT_KIB];
-    if (choices->of[CHOICE_WORKERS] != 0 && !choices->is_pinned[CHOICE_ACCOUNT_KIB] &&
-        *account_kib != 0 && *account_kib < WORKERS_ACCOUNT_KIB_MIN &&
-        choices->of[CHOICE_ROUND_TRIP_US] + choices->of[CHOICE_FSYNC_US] >= WORKERS_SLOW_COMMIT_US)
-        *account_kib = WORKERS_ACCOUNT_KIB_MIN;
 #ifdef BRUSIO_MUTANTS
     // This limit admits about one write per commit. With slow commits, the script's clients would
     // overload even a healthy cluster.
