@@ -481,7 +481,7 @@ static bool on_listed(struct guest_visit *visit, const struct guest_local *local
     return reply->kind == GUEST_HELD || reply->kind == GUEST_DONE;
 }
 
-// If the list cannot be made, the operator is told that none has arrived from this device.
+// If the device cannot build its list, the operator sees that the list is missing.
 static bool on_damage(struct guest_visit *visit, struct guest_local *local,
                       const struct guest_message_damage *damage)
 {

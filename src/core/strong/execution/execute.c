@@ -415,7 +415,7 @@ static enum outcome try_call(struct call *call)
     return outcome;
 }
 
-// This node may not know yet that a remote client is gone, and would pop an element for nobody. A
+// This node may not know yet that a remote client has disconnected, so a pop could be lost. A
 // blocking write that has waited therefore runs only after its gateway has sent it again (rule 55).
 static bool needs_confirmation(const struct execution *execution, uint64_t now_us,
                                const struct queued_request *waiter)

@@ -84,7 +84,7 @@ static void fetch_chunk(struct key_iterator *iterator, struct slice from)
     // Another replica can answer while the scrub restores a damaged entry.
     if (error != ERR_OK)
         iterator->error = error == ERR_CORRUPT ? ERR_RETRY : error;
-    // The scan has ended before the chunk was full, so the range has no more entries.
+    // A partial chunk means that the scan reached the end of the range.
     iterator->is_last_chunk = iterator->entries_wanted > 0;
     iterator->unread = cursor_of(buf_slice(&iterator->chunk));
 }

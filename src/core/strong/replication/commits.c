@@ -8,7 +8,7 @@ void commits_follow(struct recent *commits, size_t bytes_max)
 void commits_add(struct recent *commits, const struct commit *commit)
 {
     uint8_t *at = recent_add(commits, sizeof *commit + commit->key.length);
-    // NULL means that nobody follows the feed. An entry is never too large: it evicts older ones,
+    // NULL means that the feed has no readers. An entry is never too large: it evicts older ones,
     // and their readers then get ERR_TOO_LARGE.
     if (at == NULL)
         return;

@@ -104,7 +104,7 @@ static enum err load_name(struct intents *intents, struct tail *tail, struct sli
     if (error == ERR_OK && record_decode(bytes, &write.record) != ERR_OK)
         error = ERR_CORRUPT;
     // A damaged record does not stop the start: the node becomes a suspect, and another replica
-    // repairs it (rule 20). A store that can take no more writes cannot be repaired.
+    // repairs it (rule 20). A full store cannot be repaired.
     if (error == ERR_CORRUPT && tail->store->ops->room(tail->store->self) != STORE_ROOM_NONE) {
         intents->names_damaged_record = true;
         tail->on_damage(tail->damage_context, name, false);
