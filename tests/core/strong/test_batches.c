@@ -309,6 +309,45 @@ TEST(test_batches__twice_as_many_waiters_are_asked_while_none_confirms)
     bench_free(bench);
 }
 
+// Other writes fill `share` again between the offer and the confirmation.
+static void assert_confirmed_pop_keeps_its_turn(enum memory_share share)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct strong *strong = &bench->nodes[P]->strong;
+    struct memory_account *account = strong->local.memory;
+    char job[1000] = {0};
+    struct request pop;
+    memset(job, 'j', sizeof job - 1);
+    account->shares[SHARE_SMALL] = 100;
+    account->shares[share] = sizeof job - 1;
+    (void)bench_put(bench, P, ONE, job);
+    (void)bench_read(bench, P, ONE);
+    uint64_t offered = block(bench, 1, &pop);
+    bench_pass(bench, 200 * 1000);
+    bench_run(bench);
+    bench_live(bench, 2, 1000);
+    assert_int_equal(bench_error(bench, offered), ERR_CONFIRM);
+
+    (void)bench_put(bench, P, ONE, job);
+    (void)bench_read(bench, P, ONE);
+    uint64_t confirmed = bench_request(bench, P, &pop);
+    bench_pass(bench, 200 * 1000);
+    bench_run(bench);
+    bench_live(bench, 2, 1000);
+    assert_true(bench_gave(bench, confirmed, job));
+    bench_free(bench);
+}
+
+TEST(test_batches__a_confirmed_pop_does_not_wait_for_the_tail_again)
+{
+    assert_confirmed_pop_keeps_its_turn(SHARE_TAIL);
+}
+
+TEST(test_batches__a_confirmed_pop_does_not_wait_for_memory_again)
+{
+    assert_confirmed_pop_keeps_its_turn(SHARE_OUTPUT);
+}
+
 TEST(test_batches__a_flush_hides_keys_at_once_and_is_collected_before_the_slots_part)
 {
     struct strong_bench *bench = shard_bench_new();

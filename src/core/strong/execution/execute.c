@@ -46,7 +46,8 @@ struct call {
     const struct request *request;
     uint64_t deadline_us;
     bool needs_confirmation;
-    bool has_priority; // see memory_claim.h
+    bool has_kept_turn; // it has already waited for room, and is now confirmed (rule 55)
+    bool has_priority;  // see memory_claim.h
     struct shard *shard;
     uint16_t slot;
     unsigned restarts; // of a read
@@ -198,8 +199,10 @@ static enum err check_capacity(const struct call *call)
     // A pop whose confirmation waited behind other writes would time out meanwhile (rule 97).
     if (call->request->kind == REQUEST_POP_SETTLEMENT)
         return ERR_OK;
-    bool is_full = LIMIT_REACHED(SHARD_BYTES, waiting_bytes, SHARD_BYTES_MAX) ||
-                   storage->tail.bytes >= share_of(call->execution, SHARE_TAIL);
+    // Other writes have taken the room that a confirmed command had when it was offered.
+    size_t factor = call->has_kept_turn ? 2 : 1;
+    bool is_full = LIMIT_REACHED(SHARD_BYTES, waiting_bytes / factor, SHARD_BYTES_MAX) ||
+                   storage->tail.bytes / factor >= share_of(call->execution, SHARE_TAIL);
     return is_full ? ERR_BUSY : ERR_OK;
 }
 
@@ -471,6 +474,10 @@ static enum outcome try_waiter(struct execution *execution, struct effects *effe
                             needs_confirmation(execution, effects->now_us, waiter)};
     CHECK(waiter->state != WAITER_FETCHING);
     enum outcome outcome = waiter->has_lost_primary ? refuse(&call, ERR_RETRY) : try_call(&call);
+    // If the confirmed command had to wait as long again, it would need another confirmation, and
+    // would never run.
+    if (outcome == OFFERED && waiter->state != WAITER_BLOCKED)
+        waiting_keep_turn(&execution->waiting, waiter);
     if (must_wait(outcome))
         postpone(&call, waiter, outcome);
     else
@@ -550,6 +557,24 @@ static bool has_room_to_wait(const struct execution *execution, const struct req
     return execution->waiting.bytes < share_of(execution, SHARE_WAITING) / (is_large ? 2 : 1);
 }
 
+static void take_kept_turn(struct call *call)
+{
+    struct execution *execution = call->execution;
+    struct memory_need need;
+    if (!waiting_take_turn(&execution->waiting, &call->request->identity, &need))
+        return;
+    execution->claims.effects = call->effects;
+    call->has_kept_turn = true;
+    call->has_priority = memory_claim_resume(execution, call->request, need);
+}
+
+static bool must_join_backlog(const struct call *call)
+{
+    if (call->has_kept_turn)
+        return call->execution->is_resuming;
+    return call->execution->backlog_us != 0 || must_yield(call->execution);
+}
+
 void execute_request(struct execution *execution, struct effects *effects, uint64_t handle,
                      const struct request *request)
 {
@@ -561,7 +586,9 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
                         .prefetch = &prefetch};
     if (request_wait_ms(request) > 0)
         call.deadline_us = effects->now_us + request_wait_ms(request) * UINT64_C(1000);
-    if (!has_room_to_wait(execution, request)) {
+    if (is_blocking(request))
+        take_kept_turn(&call);
+    if (!call.has_kept_turn && !has_room_to_wait(execution, request)) {
         (void)answer(&call, &(struct reply){.error = ERR_BUSY});
         return;
     }
@@ -569,7 +596,7 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
         waiting_on_confirmed(&execution->waiting, &request->identity);
     // Read now, because sending the reply frees `request`.
     bool is_listing = request->kind == REQUEST_LIST;
-    bool is_queued = !is_listing && (execution->backlog_us != 0 || must_yield(execution));
+    bool is_queued = !is_listing && must_join_backlog(&call);
     enum outcome outcome = is_queued ? PARKED : try_call(&call);
     if (is_queued)
         note_backlog(execution, effects);

@@ -289,6 +289,30 @@ void waiting_on_confirmed(struct waiting *waiting, const struct write_identity *
     }
 }
 
+static struct kept_turn *turn_of(struct waiting *waiting, const struct write_identity *identity)
+{
+    return &waiting->turns[(identity->gateway.store_id + identity->number) % KEPT_TURNS];
+}
+
+void waiting_keep_turn(struct waiting *waiting, const struct queued_request *waiter)
+{
+    const struct write_identity *identity = &waiter->request.identity;
+    *turn_of(waiting, identity) =
+        (struct kept_turn){identity->gateway.store_id, identity->number, waiter->need};
+}
+
+bool waiting_take_turn(struct waiting *waiting, const struct write_identity *identity,
+                       struct memory_need *out)
+{
+    struct kept_turn *turn = turn_of(waiting, identity);
+    if (turn->store_id == 0 || turn->store_id != identity->gateway.store_id ||
+        turn->number != identity->number)
+        return false;
+    *out = turn->need;
+    *turn = (struct kept_turn){0};
+    return true;
+}
+
 uint64_t waiting_resume_queues(struct waiting *waiting, uint64_t now_us)
 {
     // All suspensions have the same length, so the list is ordered by `resume_us`.

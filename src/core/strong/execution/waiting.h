@@ -71,6 +71,15 @@ struct wait_queue {
     struct store_key name;
 };
 
+// The turn of a blocking command that has waited for room, and was then offered to its gateway.
+struct kept_turn {
+    uint64_t store_id; // of the gateway; 0 if the entry is unused
+    uint64_t number;
+    struct memory_need need;
+};
+
+#define KEPT_TURNS 256
+
 struct waiting {
     struct list parked;
     struct list fetching; // ordered by `fetching_us`
@@ -80,10 +89,11 @@ struct waiting {
     struct table queues;
     uint64_t block_count; // calls of waiting_block
     struct list ready;
-    struct list suspended; // ordered by `resume_us`
-    size_t bytes;          // total size of all waiting requests
-    uint64_t deadline_us;  // no blocked request has an earlier deadline
-    bool may_proceed;      // the postponed ("parked") requests should be tried again
+    struct list suspended;              // ordered by `resume_us`
+    size_t bytes;                       // total size of all waiting requests
+    uint64_t deadline_us;               // no blocked request has an earlier deadline
+    bool may_proceed;                   // the postponed ("parked") requests should be tried again
+    struct kept_turn turns[KEPT_TURNS]; // indexed by identity; a collision costs a command its turn
 };
 
 void waiting_init(struct waiting *waiting);
@@ -129,6 +139,11 @@ struct wait_place *wait_place_next(const struct wait_place *place);
 void waiting_suspend_queue(struct waiting *waiting, struct wait_queue *queue,
                            const struct write_identity *offered, uint64_t resume_us);
 void waiting_on_confirmed(struct waiting *waiting, const struct write_identity *identity);
+// Remembers that it was the turn of `waiter` when its gateway was asked to confirm it.
+void waiting_keep_turn(struct waiting *waiting, const struct queued_request *waiter);
+// Returns whether a turn was kept for this request. If so, forgets the turn and sets `out`.
+bool waiting_take_turn(struct waiting *waiting, const struct write_identity *identity,
+                       struct memory_need *out);
 // Marks the suspended queues whose time has come as ready, and returns the next such time.
 uint64_t waiting_resume_queues(struct waiting *waiting, uint64_t now_us);
 
