@@ -20,7 +20,8 @@ bool integer_read(struct slice text, int64_t *out)
     return true;
 }
 
-size_t integer_write(int64_t value, char out[INTEGER_TEXT_BYTES_MAX])
+// If GCC inlines this function and unrolls its last loop, it warns about a 21st digit.
+__attribute__((noinline)) size_t integer_write(int64_t value, char out[INTEGER_TEXT_BYTES_MAX])
 {
     uint64_t magnitude = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
     size_t sign_bytes = value < 0 ? 1 : 0;
