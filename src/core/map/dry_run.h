@@ -13,7 +13,7 @@ struct dry_run {
 };
 
 // Predicts the cluster map after `change`, or after adding one node if `change` is NULL. `change`
-// must pass next_map_check_change, and `out` must be empty.
+// must pass next_map_check_change, a new node needs a free ID, and `out` must be empty.
 void dry_run_compute(const struct cluster_map *map, const struct change *change,
                      struct dry_run *out);
 

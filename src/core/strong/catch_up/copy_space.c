@@ -133,8 +133,8 @@ static uint64_t with_margin(const struct copy_space *space, uint64_t growth)
     return growth + least(growth, MARGIN_BYTES_MAX) + (space->was_full ? REJOIN_BYTES_MIN : 1);
 }
 
-// A full replica stops no writes that its primaries do not refuse already, so it may then use its
-// reserve. A replica that has missed deletes needs the catch-up to free space.
+// If all primaries are full, they refuse puts anyway, so this replica may fill its reserve. A
+// replica that stores more than its primaries has missed deletes, and the catch-up frees space.
 static uint64_t home_shortage(const struct copy_space *space, const struct storage *storage,
                               uint64_t wanted_bytes, uint64_t stored_bytes)
 {

@@ -19,7 +19,8 @@ static void resolve(const struct sync_session *session, const struct message_ran
 {
     const struct sync_range *range = &session->range;
     // A request names a run of the session's range, or items of it by their hashes, or store keys.
-    // For a run, the field `hashes` holds the length.
+    // For a run, the field `hashes` holds the length. A request with hashes has no names, so an
+    // unknown hash reads an empty name, which add_name replaces.
     struct cursor hashes = cursor_of(request->hashes);
     struct cursor names = cursor_of(request->names);
     uint64_t count =
@@ -116,6 +117,8 @@ static void answer(struct catch_up *catch_up, struct effects *effects,
     } while (++end < names->count &&
              !LIMIT_REACHED(FETCH_BYTES, fetch->bytes + writes->length, FETCH_BYTES) &&
              !budget_is_spent(&budget));
+    // The records are those as of `batch`, so the client applies them at that point of the
+    // replication stream.
     struct message message = {.kind = MESSAGE_RANGE_RECORDS,
                               .range_records = {.session = session->id,
                                                 .number = fetch->number + fetch->answered,

@@ -59,6 +59,7 @@ void eviction_on_map(struct cleanup *cleanup)
         const struct quota *quota = quota_set_find_limited(quotas, evictor_of(link)->keyspace);
         next = link->next;
         evictor_of(link)->resume_us = evictor_of(link)->backoff_us = 0;
+        // After a change of the policy or the slots, the loop below starts a new evictor.
         if (quota == NULL || quota->needs_new_scan) {
             list_remove(link);
             free(evictor_of(link));
@@ -102,6 +103,7 @@ static bool awaits_fetches(const struct eviction_work *step)
 static enum err commit(const struct eviction_work *step, struct shard_view *view)
 {
     struct txn *txn = &step->execution->txn;
+    // The budget counts records and bytes. A delete adds one record of almost no size.
     for (size_t i = 0; i < txn->writes; i++)
         budget_charge(step->budget, 0);
     budget_charge(step->budget, txn->read_bytes);
@@ -207,7 +209,7 @@ static void back_off(const struct eviction_work *step)
     bool is_in_tail = has_candidate_in_tail(&step->execution->storage->tail, quota);
     bool expects_keys = quota->has_new_candidates || is_in_tail;
     quota->is_exhausted = !expects_keys && !evictor->has_skipped;
-    quota->has_new_candidates = is_in_tail;
+    quota->has_new_candidates = is_in_tail; // the next scan may still miss those keys
     evictor->has_skipped = false;
     evictor->scan.idle_rounds = 0;
     evictor->backoff_us = 2 * evictor->backoff_us + RETRY_US;
@@ -262,7 +264,8 @@ static void evict_in_keyspace(const struct eviction_work *step, struct effects *
     struct evictor *evictor = step->evictor;
     if (evictor->resume_us == 0)
         evictor->resume_us = step->now_us + FIRST_PAUSE_US;
-    // A write may wait for the eviction of a key that has just been given a TTL.
+    // quota_on_write has seen a new candidate, such as a key that was given a TTL. Writes may wait
+    // for its eviction, so the pause ends.
     if (evictor->was_exhausted && !step->quota->is_exhausted) {
         evictor->resume_us = step->now_us;
         evictor->backoff_us = 0;
@@ -278,6 +281,7 @@ void eviction_step(struct cleanup *cleanup, struct effects *effects)
 {
     struct execution *execution = cleanup->execution;
     struct list *evictors = &cleanup->evictors;
+    // Without the cluster time, a transaction cannot tell which keys have expired.
     if (list_empty(evictors) || !cleanup->replication->ready || execution->time.is_pending)
         return;
     struct budget budget = budget_begin(cleanup->local->progress);

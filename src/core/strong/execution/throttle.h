@@ -18,8 +18,10 @@ struct throttle {
     node_set severe;                  // those of them whose congestion is severe
     uint64_t heard_us[NODES_MAX + 1]; // by node ID: when the member last announced its state
     uint64_t delayed_us;              // when a write was last postponed
-    uint64_t delayed_since_us;        // when the oldest of the postponed writes arrived, or 0
-    uint64_t delayed_writes;          // that were postponed on arrival
+    // When the oldest of the postponed writes arrived, or 0. While it is set, the node reports that
+    // it is busy, so that the gateways keep waiting (rule 56).
+    uint64_t delayed_since_us;
+    uint64_t delayed_writes; // that were postponed on arrival
 };
 
 // Returns whether an in-sync replica of the shard has a congested store.

@@ -33,7 +33,8 @@ bool early_ack_pause(struct replication *replication, struct effects *effects)
         lag_note_update(note, effects, map, NODE_NONE);
         replication->early_ack_resume_us = effects->now_us + cluster_map_paced_us(map, PAUSE_US);
     }
-    // A failed store keeps its note.
+    // The WAL is synced in order, so a synced removal also covers every acknowledged batch. A
+    // failed store keeps its note.
     return note->bytes.length == 0 && is_note_synced(replication->storage);
 }
 

@@ -60,9 +60,11 @@ void notifications_derive(struct key_events_writer *writer, const struct txn_wri
     struct slice key = txn_write_key(write);
     struct stamp stamp = write->record.stamp;
     uint64_t summary = write->events != 0 ? write->events : txn_write_default_event(write);
+    // The former record may exist without a value, because its key had expired or was flushed.
     if (!write->record.dead && (!write->former.exists || !write->record.replaced))
         key_events_append(writer, write->name, stamp, KEY_EVENT_CREATED, key);
     // The summary has one event in each byte, and the oldest is the highest byte that is not zero.
+    CHECK(summary != 0);
     int highest_bit = 63 - __builtin_clzll(summary);
     for (int shift = highest_bit / 8 * 8; shift >= 0; shift -= 8)
         key_events_append(writer, write->name, stamp, (uint8_t)(summary >> shift), key);
