@@ -177,15 +177,19 @@ static void show(struct store_sim *store, uint64_t until)
     bool fails = until >= store->fail_from;
     if (fails)
         until = store->fail_from - 1;
-    for (struct list *node = store->unreported.next; node != &store->unreported;
-         node = node->next) {
+    // A slow disk has many unreported batches, of which only the last few are invisible.
+    struct list *node = &store->unreported;
+    while (node->previous != &store->unreported &&
+           LIST_ITEM(node->previous, struct batch, node)->number > store->visible)
+        node = node->previous;
+    for (; node != &store->unreported; node = node->next) {
         const struct batch *batch = LIST_ITEM(node, struct batch, node);
-        if (batch->number > store->visible && batch->number <= until) {
-            batch_show(batch, store);
-            if (store->engine != NULL)
-                batch_give_to_engine(batch, store->engine);
-            store->visible = batch->number;
-        }
+        if (batch->number > until)
+            break;
+        batch_show(batch, store);
+        if (store->engine != NULL)
+            batch_give_to_engine(batch, store->engine);
+        store->visible = batch->number;
     }
     if (fails && store->engine != NULL)
         engine_sim_fail(store->engine);
