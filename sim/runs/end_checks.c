@@ -102,14 +102,6 @@ static bool may_be_unable_to_join(const struct sim_node *node)
     return is_any_down && node->epoch_seen == 0;
 }
 
-// A removed node runs on until it has handed its optimistic writes over (rule R17).
-static bool is_removed(const struct sim_node *node)
-{
-    const struct cluster_map *map = node->state == SIM_NODE_RUNS ? host_map(node->host) : NULL;
-    return map != NULL && map->epoch > 0 && !node->roams &&
-           cluster_map_node_of_store(map, node->store_id) == NULL;
-}
-
 // A damaged key stays unreadable while its intact copies are on nodes that are down (rule 75).
 static bool awaits_copy(const struct cluster_sim *cluster, const char *key)
 {
@@ -140,7 +132,7 @@ static bool can_be_read(struct workload_sim *workload, unsigned key, struct sim_
         workload_read(workload, key, node, &answered);
         for (int looks = 0; answered == 0 && looks < READ_LOOKS; looks++)
             run_for(workload, LOOK_US);
-        if (answered == 1 || may_be_unable_to_join(node) || is_removed(node) ||
+        if (answered == 1 || may_be_unable_to_join(node) ||
             awaits_copy(workload->cluster, workload->keys[key].name))
             return true;
         run_for(workload, LOOK_US);

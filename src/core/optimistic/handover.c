@@ -14,7 +14,10 @@ enum {
 
 void handover_begin(struct gossip *gossip, bool for_good)
 {
-    gossip->parts_for_good |= for_good;
+    // A removed node gets here with each new map, which must not prolong its wait.
+    if (gossip->parts_for_good)
+        return;
+    gossip->parts_for_good = for_good;
     gossip->handover_until_us = gossip->now_us + HANDOVER_US;
 }
 

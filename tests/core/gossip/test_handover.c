@@ -40,6 +40,18 @@ TEST(test_handover__gives_what_nobody_else_has)
     gossip_bench_free(bench);
 }
 
+TEST(test_handover__a_later_map_does_not_prolong_the_wait_of_a_removed_node)
+{
+    struct gossip_bench *bench = quiet_peers();
+    const struct gossip *gossip = gossip_bench_core(bench, A);
+    part(bench, A, true);
+    uint64_t until_us = gossip->handover_until_us;
+    gossip_bench_run(bench, SOON_US);
+    part(bench, A, true);
+    assert_int_equal(gossip->handover_until_us, until_us);
+    gossip_bench_free(bench);
+}
+
 TEST(test_handover__waits_for_nobody_without_need)
 {
     struct gossip_bench *bench = quiet_peers();
