@@ -18,7 +18,8 @@ __extension__ typedef unsigned __int128 choice_set;
      BIT(RANGE_ITEMS) | BIT(REAL_ENGINE))
 #define CHECKED_KEYS                                                                               \
     (BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(JOBS) | BIT(PIPELINES) | BIT(WORKERS) |              \
-     BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(RESTORES) | BIT(PUBSUB) | BIT(RETRIES))
+     BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(RESTORES) | BIT(PUBSUB) | BIT(RETRIES) |  \
+     BIT(GROUPS))
 
 _Static_assert(CHOICE_FIRST_LIMIT <= 128, "a choice_set has a bit for each choice");
 
@@ -160,6 +161,9 @@ void choices_draw(struct choices *choices, uint64_t seed)
     // These clients need an optimistic keyspace.
     if (choices->of[CHOICE_GOSSIP] == 0 && choices->of[CHOICE_OPTIMISTIC] == 0)
         choices->of[CHOICE_MERGES] = 0;
+    // Only a single primary forms groups.
+    if (choices->of[CHOICE_ONE_PRIMARY] == 0 && !choices->is_pinned[CHOICE_GROUPS])
+        choices->of[CHOICE_GROUPS] = 0;
     if (choices->of[CHOICE_WORKERS] == 0)
         choices->of[CHOICE_REDELIVERY] = 0;
     // These replace the script's faults, and the workers have the checks for them.

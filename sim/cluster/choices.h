@@ -51,6 +51,7 @@
     X(BIT_ROT, "bit-rot", 35, 1, 1)                                                                \
     X(UNGUARDED, "unguarded", 25, 1, 1)                                                            \
     X(PIPELINES, "pipelines", 25, 1, 1)                                                            \
+    X(GROUPS, "groups", 80, 1, 1)                                                                  \
     X(WORKERS, "workers", 25, 1, 1)                                                                \
     X(REDELIVERY, "redelivery", 70, 1, 1)                                                          \
     X(LIFETIMES, "lifetimes", 30, 1, 1)                                                            \

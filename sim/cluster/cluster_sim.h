@@ -125,6 +125,9 @@ struct sim_node *cluster_sim_other(struct cluster_sim *cluster, unsigned index);
 // Returns NULL if no node has that store any more.
 struct sim_node *cluster_sim_node_of_store(struct cluster_sim *cluster, uint64_t store_id);
 
+// Returns the primary of the first keyspace's first slot by the newest map, or NULL.
+struct sim_node *cluster_sim_first_primary(struct cluster_sim *cluster);
+
 // A clock rate within the cluster's bound, drawn from its generator.
 int32_t cluster_sim_draw_rate(struct cluster_sim *cluster);
 

@@ -402,6 +402,26 @@ void fault_plan_add_first_crash(struct fault_plan *plan, struct rng *rng)
     put_in_order(plan);
 }
 
+void fault_plan_add_lone_primary(struct fault_plan *plan, struct rng *rng)
+{
+    // The nodes of the first round are still joining.
+    unsigned round = plan->rounds - 1;
+    uint64_t lasts_us = 5 * SECOND_US + rng_below(rng, 2 * SECOND_US);
+    if (plan->count == FAULTS_MAX)
+        return;
+    // Most other faults would end the primary or its connections first.
+    for (unsigned i = 0; i < plan->count; i++)
+        if (plan->faults[i].round == round)
+            plan->faults[i].at_us += lasts_us;
+    plan->round_us[round] += lasts_us;
+    add_fault(plan, rng,
+              &(struct fault){.round = round,
+                              .kind = FAULT_CRASH_SEVERAL,
+                              .lasts_us = lasts_us,
+                              .aim = FAULT_AIM_FOLLOWERS});
+    put_in_order(plan);
+}
+
 void fault_plan_leave_out(struct fault_plan *plan, unsigned number)
 {
     if (number >= 1 && number <= plan->count)

@@ -87,9 +87,10 @@ const char *fault_name(enum fault_kind kind);
 // Whom a fault hits, of those whom its kind can hit.
 enum fault_aim {
     FAULT_AIM_ANY,
-    FAULT_AIM_VICTIM, // the one that the fault names
-    FAULT_AIM_OTHERS, // all but the victim
-    FAULT_AIM_ORDERER // who orders a key's writes, or should
+    FAULT_AIM_VICTIM,   // the one that the fault names
+    FAULT_AIM_OTHERS,   // all but the victim
+    FAULT_AIM_ORDERER,  // who orders a key's writes, or should
+    FAULT_AIM_FOLLOWERS // for a crash of several: all but the primary of the first slot
 };
 
 // What a drill asks for. By default it fails a node that is up and recovers any other.
@@ -140,6 +141,10 @@ void fault_plan_add(struct fault_plan *plan, struct rng *rng, enum fault_kind ki
 
 // Adds a crash and a restart of the first node.
 void fault_plan_add_first_crash(struct fault_plan *plan, struct rng *rng);
+
+// Starts the last round with a crash of all nodes but the primary, and postpones its other faults.
+// The primary keeps its clients, and their writes time out with an unknown outcome.
+void fault_plan_add_lone_primary(struct fault_plan *plan, struct rng *rng);
 
 // A fault that is not there is ignored.
 void fault_plan_leave_out(struct fault_plan *plan, unsigned number);

@@ -92,11 +92,14 @@ static bool crash_several(struct faults *faults, const struct fault *fault, stru
     if (power && faults->cluster->steady)
         return fault_power_of_all(faults, fault, rng) || fault_power_of_one(faults, fault);
     uint64_t spread_us = rng_one_in(rng, 2) ? RESTART_SPREAD_US : RESTART_SOON_US;
+    const struct sim_node *spared = fault->aim == FAULT_AIM_OTHERS ? fault_victim(faults, fault)
+                                    : fault->aim == FAULT_AIM_FOLLOWERS
+                                        ? cluster_sim_first_primary(faults->cluster)
+                                        : NULL;
     unsigned ended = 0;
     for (unsigned i = 0; i < faults->cluster->node_count; i++) {
         struct sim_node *node = &faults->cluster->nodes[i];
-        bool spared = fault->aim == FAULT_AIM_OTHERS && node == fault_victim(faults, fault);
-        bool hit = (power || fault->aim == FAULT_AIM_OTHERS || rng_one_in(rng, 2)) && !spared;
+        bool hit = (power || spared != NULL || rng_one_in(rng, 2)) && node != spared;
         uint64_t back_us = fault->lasts_us + rng_below(rng, spread_us);
         if (node->state == SIM_NODE_DEAD || !hit)
             continue;

@@ -221,7 +221,7 @@ static bool read_fault_field(struct field *field, struct fault *fault)
         fault->lasts_us = field->number;
     else if (is_number(field, "seed", 0, UINT64_MAX))
         fault->seed = field->number;
-    else if (is_number(field, "aim", 0, FAULT_AIM_ORDERER))
+    else if (is_number(field, "aim", 0, FAULT_AIM_FOLLOWERS))
         fault->aim = (enum fault_aim)field->number;
     else if (is_number(field, "victim", 0, UINT64_MAX))
         fault->victim = field->number;

@@ -55,6 +55,7 @@ struct client_connection {
     bool is_reset;
     bool is_cut;
     bool awaits_room; // the server has found `to_client` full
+    bool must_wake;   // bytes have arrived without waking the server
 };
 
 // Returns a length from 1 to `most`, or 0 if that is 0.
@@ -136,9 +137,9 @@ static void transfer(void *context, void *argument)
     if (connection->has_server_closed || connection->to_client.length > 0 ||
         connection->arrived < connection->to_server.length)
         schedule(connection);
-    if (!connection->has_server_closed &&
-        (in_transit > 0 || connection->has_hung_up || connection->awaits_room)) {
-        connection->awaits_room = false;
+    if (!connection->has_server_closed && (in_transit > 0 || connection->has_hung_up ||
+                                           connection->awaits_room || connection->must_wake)) {
+        connection->awaits_room = connection->must_wake = false;
         make_ready(connection);
         net->wake(net->context, NULL);
     }
@@ -392,6 +393,15 @@ void client_connection_send(struct client_connection *connection, struct slice b
     CHECK(!connection->to_server.overflown);
     connection->is_one_segment = is_one_segment;
     connection->delayed_bytes = 0;
+    schedule(connection);
+}
+
+void client_connection_arrive_now(struct client_connection *connection)
+{
+    connection->arrived = connection->to_server.length;
+    connection->must_wake = true;
+    if (!connection->has_server_closed)
+        make_ready(connection);
     schedule(connection);
 }
 

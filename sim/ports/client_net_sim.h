@@ -36,6 +36,9 @@ struct client_connection *client_net_sim_connect(struct client_net_sim *net,
 // With `is_one_segment`, the bytes arrive together, although the server may read them in parts.
 void client_connection_send(struct client_connection *connection, struct slice bytes,
                             bool is_one_segment);
+// Lets the bytes in transit arrive at once. The server wakes later, so that it finds the input of
+// several connections in one turn.
+void client_connection_arrive_now(struct client_connection *connection);
 // Makes a new connection slow: it transfers a few times per second, and has a small send buffer.
 void client_connection_throttle(struct client_connection *connection);
 // Closes the client's end. No further callback follows.

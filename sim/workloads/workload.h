@@ -67,6 +67,7 @@ extern const struct workload_kind sentinel_workload;
 extern const struct workload_kind lifetime_workload;
 extern const struct workload_kind listing_workload;
 extern const struct workload_kind pipeline_workload;
+extern const struct workload_kind group_workload;
 extern const struct workload_kind pubsub_workload;
 extern const struct workload_kind worker_workload;
 extern const struct workload_kind counter_workload;

@@ -31,7 +31,8 @@ class Seeds(Mixed):
         self.assertNotIn("pair: commands, jobs\n", run.stdout)
 
     def test_a_quorum_resumes_without_a_suspect_that_stops_answering(self) -> None:
-        self.assert_pass("9100280", "9100467", "9100601", "9100832")
+        self.assert_pass("9100280", "9100601", "9100832")
+        self.run_all(seeds.FAST, 9100467, 9100467, "--without", "groups")  # that choice changes the seed's faults
 
     def test_a_quorum_resumes_without_a_suspect_in_a_drill(self) -> None:
         self.assert_pass("9100882")
