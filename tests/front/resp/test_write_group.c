@@ -1,0 +1,136 @@
+// A process pause between the first member of a write group and its submission (rules 37 and 100).
+// The simulator's own faults pause a node only between two turns.
+
+#include "front/resp/server.h"
+#include "sim/cluster/cluster_sim.h"
+#include "testing.h"
+
+enum { SECOND_US = 1000 * 1000, NODES = 3 };
+
+struct caller_end {
+    struct client_connection *connection; // NULL after the server has closed it
+    char reply[32];
+};
+
+static struct cluster_sim cluster;
+static struct sim_node *primary;
+static struct caller_end first;
+static struct caller_end second;
+static const struct client_net_ops *plain_ops;
+static struct client_net_ops pausing_ops;
+static uint64_t pause_us; // of the next read from `second`
+
+static void run_for(uint64_t us)
+{
+    timeline_run_until(cluster.timeline, timeline_now_us(cluster.timeline) + us);
+}
+
+static struct socket_transfer receive_after_pause(void *socket, void *into, size_t room)
+{
+    if (socket == second.connection && pause_us != 0) {
+        run_for(pause_us);
+        pause_us = 0;
+    }
+    return plain_ops->receive(socket, into, room);
+}
+
+static void keep_reply(void *context, struct slice bytes)
+{
+    struct caller_end *end = context;
+    size_t length = strlen(end->reply);
+    assert_true(length + bytes.length < sizeof end->reply);
+    if (bytes.length == 0)
+        end->connection = NULL;
+    else
+        memcpy(end->reply + length, bytes.bytes, bytes.length);
+}
+
+static void send_command(struct caller_end *end, const char *command)
+{
+    assert_non_null(end->connection);
+    memset(end->reply, 0, sizeof end->reply);
+    client_connection_send(end->connection, slice_of_text(command), true);
+    client_connection_arrive_now(end->connection);
+}
+
+static const char *call(struct caller_end *end, const char *command)
+{
+    send_command(end, command);
+    run_for(SECOND_US);
+    return end->reply;
+}
+
+static void install_pausing_sockets(void)
+{
+    struct resp_server_config config = {.listen_address = primary->peer_address,
+                                        .token = SIM_NODE_TOKEN,
+                                        .host = primary->host,
+                                        .clock = clock_sim_port(primary->clock),
+                                        .net = client_net_sim_port(primary->client_net),
+                                        .clients_max = RESP_CLIENTS_DEFAULT};
+    plain_ops = config.net.ops;
+    pausing_ops = *plain_ops;
+    pausing_ops.receive = receive_after_pause;
+    config.net.ops = &pausing_ops;
+    resp_server_close(primary->redis);
+    assert_int_equal(resp_server_open(&config, &primary->redis, NULL), ERR_OK);
+}
+
+static void log_in(struct caller_end *end)
+{
+    end->connection = client_net_sim_connect(primary->client_net, keep_reply, end);
+    assert_string_equal(call(end, "AUTH " SIM_NODE_TOKEN "\r\n"), "+OK\r\n");
+}
+
+static int start(void **state)
+{
+    static const struct net_sim_faults calm = {.delay = {.us_min = 50, .us_max = 300}};
+    (void)state;
+    cluster_sim_init(&cluster, 1, &calm);
+    cluster.strategy = STRATEGY_FULL;
+    cluster.primaries = PRIMARIES_ONE;
+    cluster.has_redis = true;
+    for (unsigned node = 0; node < NODES; node++) {
+        (void)cluster_sim_add_node(&cluster);
+        run_for(5 * SECOND_US);
+    }
+    primary = cluster_sim_first_primary(&cluster);
+    install_pausing_sockets();
+    log_in(&first);
+    log_in(&second);
+    return 0;
+}
+
+static int finish(void **state)
+{
+    (void)state;
+    cluster_sim_release(&cluster);
+    return 0;
+}
+
+// The primary takes the first client's write, and is paused while it reads from the second client.
+static void write_before_pause(uint64_t duration_us)
+{
+    send_command(&first, "incr a\r\n");
+    send_command(&second, "ping\r\n");
+    pause_us = duration_us;
+    sim_node_stop(primary); // so that it gets no events during that turn
+    resp_server_run(primary->redis);
+    assert_int_equal(pause_us, 0);
+    sim_node_continue(primary);
+    run_for(10 * SECOND_US);
+}
+
+TEST_WITH(test_write_group__runs_after_a_short_pause, start, finish)
+{
+    write_before_pause(SECOND_US / 100);
+    assert_string_equal(first.reply, ":1\r\n");
+    assert_string_equal(call(&second, "exists a\r\n"), ":1\r\n");
+}
+
+TEST_WITH(test_write_group__does_not_run_after_a_pause_that_outlasts_the_lease, start, finish)
+{
+    write_before_pause(3 * SECOND_US);
+    assert_string_equal(call(&second, "exists a\r\n"), ":0\r\n");
+    assert_null(first.connection);
+}
