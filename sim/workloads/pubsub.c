@@ -4,7 +4,10 @@
 //
 // The same holds for the subscribers of keyspace notifications (rule 96). Each transaction also
 // writes a key that is named after its number, and they must receive exactly its events.
+//
+// On the healed cluster, PUBLISH returns the number of subscribers that receive its message.
 #include "base/check.h"
+#include "sim/cluster/environment.h"
 #include "sim/workloads/workload.h"
 
 #include <stdlib.h>
@@ -17,7 +20,9 @@ enum {
     BURST = 3,
     PING_BYTES = 2000, // more than a small socket buffer holds
     MESSAGES_MAX = BURST * WORKLOAD_ACTS_MAX,
-    DELIVERY_US = 1000 * 1000
+    DELIVERY_US = 1000 * 1000,
+    COUNTED_WAIT_US = 50 * 1000,
+    PUBLISH_WAITS_MAX = 600
 };
 
 struct pubsub_subscriber {
@@ -38,6 +43,13 @@ struct reception {
     uint16_t number;
 };
 
+// Subscriber `i` listens to the first `i + 1` channels, so that each channel has another count.
+struct counted_subscriber {
+    struct redis_client client;
+    bool is_subscribed;
+    unsigned received[CHANNELS];
+};
+
 struct pubsub {
     unsigned count; // the numbers start at 1
     uint8_t channels[MESSAGES_MAX + 1];
@@ -45,6 +57,7 @@ struct pubsub {
     // A takeover can repeat a number for a new connection.
     struct reception receptions[4 * SUBSCRIBERS * MESSAGES_MAX];
     size_t reception_count;
+    struct counted_subscriber counted[CHANNELS];
 };
 
 static void on_message(struct pubsub_subscriber *subscriber, uint64_t number)
@@ -266,6 +279,101 @@ static void pubsub_review(struct workload *workload)
         check_subscriber(&pubsub->subscribers[i], positions);
 }
 
+static void on_counted_push(void *context, struct slice push)
+{
+    struct counted_subscriber *subscriber = context;
+    struct cursor in = redis_reply_elements(push);
+    if (push.length == 0 || !subscriber->is_subscribed) {
+        subscriber->is_subscribed = push.length > 0;
+        return;
+    }
+    for (int i = 0; i < 3; i++) // "pmessage", the pattern and the channel
+        (void)redis_reply_next(&in);
+    uint64_t channel = redis_reply_number(redis_reply_next(&in));
+    CHECK(channel < CHANNELS);
+    subscriber->received[channel]++;
+}
+
+static bool are_all_counted_subscribed(const struct pubsub *pubsub)
+{
+    for (unsigned i = 0; i < CHANNELS; i++)
+        if (!pubsub->counted[i].is_subscribed)
+            return false;
+    return true;
+}
+
+static void keep_publish_replies(void *context, struct cursor replies)
+{
+    struct workload *workload = context;
+    buf_append_slice(&workload->reply, cursor_bytes(&replies, cursor_left(&replies)));
+}
+
+// Sends the publisher's pipeline, and waits for its replies and for the delivery of its messages.
+static void publish_and_wait(struct workload *workload, struct redis_client *publisher)
+{
+    uint64_t wait_us = environment_scaled_us(workload->cluster, COUNTED_WAIT_US);
+    buf_clear(&workload->reply);
+    redis_client_send(publisher);
+    for (unsigned waits = 0; publisher->awaited > 0 && waits < PUBLISH_WAITS_MAX; waits++)
+        workload_wait(workload, wait_us);
+    if (publisher->awaited > 0)
+        cluster_sim_violation(workload->cluster, "PUBLISH gets no reply on the healed cluster");
+    workload_wait(workload, wait_us);
+}
+
+// A PUBLISH behind a write joins that write's request, and any other goes directly to the nodes.
+static void check_publish_replies(struct workload *workload, struct redis_client *publisher,
+                                  const char *previous_command)
+{
+    struct pubsub *pubsub = workload->state;
+    for (unsigned i = 0; i < CHANNELS; i++) {
+        memset(pubsub->counted[i].received, 0, sizeof pubsub->counted[i].received);
+        redis_client_add(publisher, "%s;publish count%u %u", previous_command, i, i);
+    }
+    publish_and_wait(workload, publisher);
+    struct cursor replies = cursor_of(buf_slice(&workload->reply));
+    for (unsigned channel = 0; channel < CHANNELS; channel++) {
+        (void)redis_reply_next(&replies);
+        struct slice reply = redis_reply_next(&replies);
+        unsigned receivers = 0;
+        for (unsigned i = 0; i < CHANNELS; i++)
+            receivers += pubsub->counted[i].received[channel];
+        if (are_all_counted_subscribed(pubsub) && redis_reply_error(reply) == ERR_OK &&
+            redis_reply_number(reply) != receivers)
+            cluster_sim_violation(workload->cluster,
+                                  "PUBLISH returned %.*s, but %u subscribers got the message",
+                                  REDIS_REPLY_TEXT(reply), receivers);
+    }
+}
+
+static void check_receiver_counts(struct workload *workload)
+{
+    struct pubsub *pubsub = workload->state;
+    for (unsigned i = 0; i < CHANNELS; i++) {
+        struct redis_client *client = &pubsub->counted[i].client;
+        *client = (struct redis_client){.node = workload_any_node(workload),
+                                        .on_push = on_counted_push,
+                                        .context = &pubsub->counted[i]};
+        redis_client_add(client, "psubscribe count[0-%u]", i);
+        client->awaited = 0; // the confirmation is a push message
+        redis_client_send(client);
+    }
+    struct redis_client publisher = {.node = workload_any_node(workload),
+                                     .on_replies = keep_publish_replies,
+                                     .context = workload,
+                                     .sends_one_segment = true};
+    // A node does not wait for a member that has missed a query until that member answers again.
+    redis_client_add(&publisher, "publish nobody 0");
+    publish_and_wait(workload, &publisher);
+    if (are_all_counted_subscribed(pubsub)) {
+        check_publish_replies(workload, &publisher, "del count");
+        check_publish_replies(workload, &publisher, "ping");
+    }
+    redis_client_disconnect(&publisher);
+    for (unsigned i = 0; i < CHANNELS; i++)
+        redis_client_disconnect(&pubsub->counted[i].client);
+}
+
 static void pubsub_check(struct workload *workload)
 {
     struct pubsub *pubsub = workload->state;
@@ -273,6 +381,7 @@ static void pubsub_check(struct workload *workload)
         redis_client_disconnect(&pubsub->subscribers[i].client);
     for (unsigned channel = 0; channel < CHANNELS; channel++)
         (void)workload_ask(workload, "del feed%u {feed%u}count", channel, channel);
+    check_receiver_counts(workload);
 }
 
 const struct workload_kind pubsub_workload = {.choice = CHOICE_PUBSUB,
