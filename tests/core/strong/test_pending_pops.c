@@ -1,7 +1,8 @@
-// Slow commits do not use up the time in which a gateway can confirm a pop (rule 97).
+// When a pending pop returns (rule 97): not before its gateway could confirm it, and not while a
+// member may have a copy of a damaged part.
 
 #include "core/txn/pending_pop.h"
-#include "scenario.h"
+#include "damage_bench.h"
 #include "testing.h"
 
 #define START_MS UINT64_C(1700000000000)
@@ -13,18 +14,22 @@ static struct {
     struct executor bench_executor;
     uint64_t now_ms;
     struct pop_ticket ticket;
+    struct slice elements;
     unsigned returns;
+    unsigned intact_returns;
 } pops;
 
-// A REQUEST_RUN stores a pending pop, and a settlement confirms it.
+// A REQUEST_RUN stores a pending pop, and a settlement renews it.
 static void run_request(void *context, struct txn *txn, const struct request *request,
                         struct reply *reply)
 {
     if (request->kind == REQUEST_POP_SETTLEMENT) {
-        pending_pop_confirm(txn, pops.ticket);
+        pending_pop_renew(txn, pops.ticket);
         *reply = (struct reply){.error = txn_commit(txn)};
     } else if (request->kind == REQUEST_RUN) {
-        pending_pop_store(txn, &(struct pending_pop){.key = slice_of_text(KEY)}, &pops.ticket);
+        pending_pop_store(
+            txn, &(struct pending_pop){.key = slice_of_text(KEY), .elements = pops.elements},
+            &pops.ticket);
         *reply = (struct reply){.error = txn_commit(txn)};
     } else {
         pops.bench_executor.run(context, txn, request, reply);
@@ -33,8 +38,14 @@ static void run_request(void *context, struct txn *txn, const struct request *re
 
 static void run_task(void *context, struct txn *txn, struct slice name)
 {
+    struct pending_pop taken;
+    struct buf memory;
+    (void)context;
+    buf_init(&memory, TXN_WRITTEN_BYTES_MAX);
     pops.returns++;
-    pops.bench_executor.run_task(context, txn, name);
+    if (pending_pop_take(txn, name, &memory, &taken) == POP_INTACT)
+        pops.intact_returns++;
+    buf_release(&memory);
 }
 
 static void begin(void)
@@ -42,7 +53,8 @@ static void begin(void)
     pops.bench = shard_bench_new();
     pops.now_ms = START_MS;
     pops.ticket = (struct pop_ticket){.series = 1};
-    pops.returns = 0;
+    pops.elements = slice_of(NULL, 0);
+    pops.returns = pops.intact_returns = 0;
     struct executor *executor = &pops.bench->nodes[P]->strong.execution.executor;
     pops.bench_executor = *executor;
     executor->run = run_request;
@@ -104,4 +116,24 @@ TEST(test_pending_pops__a_confirmation_passes_the_writes_that_wait_for_room)
     (void)bench_request(pops.bench, P, &request);
     assert_int_equal(strong_in_flight(&pops.bench->nodes[P]->strong), in_flight + 1);
     bench_free(pops.bench);
+}
+
+TEST(test_pending_pops__a_renewal_does_not_wait_for_unread_replies)
+{
+    static const uint8_t zeros[3 << 20];
+    static const size_t sizes[] = {100 << 10, sizeof zeros}; // a medium and a large request
+    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+        begin();
+        pops.elements = slice_of(zeros, sizes[i]);
+        assert_int_equal(scenario_result(pops.bench, pop()), ERR_OK);
+        struct memory_account *account = pops.bench->nodes[P]->strong.local.memory;
+        account->used[USE_REPLIES] = account->large_reply_bytes = 3 * account->shares[SHARE_OUTPUT];
+        live(TIMEOUT_S / 2);
+        const struct request request = {
+            .kind = REQUEST_POP_SETTLEMENT, .slot = pops.ticket.slot, .run.for_primary = true};
+        (void)bench_request(pops.bench, P, &request);
+        live(TIMEOUT_S - 1);
+        assert_int_equal(pops.returns, 0);
+        bench_free(pops.bench);
+    }
 }
