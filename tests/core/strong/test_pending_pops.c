@@ -137,3 +137,38 @@ TEST(test_pending_pops__a_renewal_does_not_wait_for_unread_replies)
         bench_free(pops.bench);
     }
 }
+
+static void corrupt_part(unsigned part)
+{
+    uint8_t name[13] = {SYSTEM_PENDING_POP};
+    struct store_key key;
+    put_be(name + 1, 8, pops.ticket.series);
+    put_be(name + 9, 2, (uint16_t)~pops.ticket.position);
+    put_be(name + 11, 2, part);
+    store_key_of(&key, BENCH_KEYSPACE, RECORD_SYSTEM, pops.ticket.slot,
+                 slice_of(name, sizeof name));
+    memory_disk_find(&pops.bench->nodes[P]->memory, STORE_RECORDS, store_key_slice(&key))
+        ->is_corrupt = true;
+}
+
+TEST(test_pending_pops__all_parts_wait_for_the_copy_of_a_damaged_one)
+{
+    enum { PARTS = 2 };
+    static const uint8_t zeros[300 << 10];
+    for (unsigned part = 0; part < PARTS; part++) {
+        begin();
+        pops.elements = slice_of(zeros, sizeof zeros);
+        assert_int_equal(scenario_result(pops.bench, pop()), ERR_OK);
+        scenario_map(pops.bench, node_bit(P), bench_set(node_bit(P), 0, 0, P));
+        corrupt_part(part);
+        damage_start_scrub(pops.bench, P);
+        live(2 * TIMEOUT_S);
+        assert_int_equal(pops.returns, 0);
+        damage_map(pops.bench, ALL, node_bit(P), WITHOUT(P), P);
+        damage_settle(pops.bench);
+        damage_map(pops.bench, ALL, ALL, 0, P);
+        live(2 * TIMEOUT_S);
+        assert_int_equal(pops.intact_returns, 1);
+        bench_free(pops.bench);
+    }
+}
