@@ -23,8 +23,10 @@ __extension__ typedef unsigned __int128 choice_set;
 
 _Static_assert(CHOICE_FIRST_LIMIT <= 128, "a choice_set has a bit for each choice");
 
-// Without a shorter patience, a run with restores ends with ten idle minutes.
-#define LIMIT_PERCENT(limit) ((limit) == LIMIT_STAGING_PATIENCE_MS ? 90 : 20)
+// Without a shorter patience, a run with restores ends with ten idle minutes. Only the few runs
+// with `redelivery` have pending pops.
+#define LIMIT_PERCENT(limit)                                                                       \
+    ((limit) == LIMIT_STAGING_PATIENCE_MS ? 90 : (limit) == LIMIT_POP_PART_BYTES ? 60 : 20)
 
 static const struct {
     const char *name;

@@ -31,6 +31,7 @@
     X(IDLE_HOURS, "idle-hours", 1, 1, 1)                                                           \
     X(FAILOVERS, "failovers", 12, 1, 1)                                                            \
     X(DAMAGED_PAGES, "damaged-pages", 12, 1, 1)                                                    \
+    X(EXHAUSTED_DISKS, "exhausted-disks", 12, 1, 1)                                                \
     X(REBUILDS, "rebuilds", 20, 1, 1)                                                              \
     X(MAINTENANCE, "maintenance", 50, 1, 1)                                                        \
     X(RAISED_EPOCHS, "raised-epochs", 20, 1, 1)                                                    \

@@ -25,6 +25,7 @@ const struct chosen_fault chosen_faults[] = {{CHOICE_INTERVAL, FAULT_POWER_OF_ON
                                              {CHOICE_QUORUM, FAULT_SLOW_DISK},
                                              {CHOICE_QUORUM, FAULT_POWER_LOSS},
                                              {CHOICE_DAMAGED_PAGES, FAULT_PAGE_DAMAGED},
+                                             {CHOICE_EXHAUSTED_DISKS, FAULT_DISK_FULL},
                                              {CHOICE_REBUILDS, FAULT_REBUILD},
                                              {CHOICE_RAISED_EPOCHS, FAULT_RAISED_EPOCH},
                                              {CHOICE_LONG_STEPS, FAULT_LONG_STEP},

@@ -119,11 +119,12 @@ struct fault_plan {
     unsigned count;
     unsigned rounds;
     uint64_t round_us[FAULT_ROUNDS_MAX];
-    bool hot;           // faults mostly hit the primary of a key
-    uint64_t victim;    // of the whole run, where the scene has one
-    message_kinds held; // message kinds of which some are late, or lost; 0: any
-    bool is_unguarded;  // faults may destroy the last copy of a write (ledger.h)
-    bool optimistic;    // those of optimistic keyspaces, too
+    bool hot;            // faults mostly hit the primary of a key
+    uint64_t victim;     // of the whole run, where the scene has one
+    message_kinds held;  // message kinds of which some are late, or lost; 0: any
+    bool is_unguarded;   // faults may destroy the last copy of a write (ledger.h)
+    bool exhausts_disks; // a full disk has no reserve
+    bool optimistic;     // those of optimistic keyspaces, too
 };
 
 // `joins` of the faults are FAULT_JOIN, at most FAULT_JOINS_MAX.

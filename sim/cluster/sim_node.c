@@ -489,9 +489,7 @@ static enum err open_host(struct sim_node *node)
     config.uses_quorum =
         cluster->uses_quorum && (!cluster->mixes_durability || config.seed % 3 != 0);
     config.script_engine = node->script_engine = script_lua_open();
-    if (cluster->miss_one_in != 0)
-        store_sim_simulate_misses(node->data, cluster->miss_one_in, cluster->has_harsh_cache,
-                                  &cluster->fetch, on_fetched);
+    sim_node_set_fetch_delay(node, &cluster->fetch);
     struct errmsg detail;
     enum err error = host_new(&config, &ports, &node->host, &detail);
     if (error == ERR_OK)
@@ -609,6 +607,14 @@ void sim_node_shut_down(struct sim_node *node)
     else
         host_stop(node->host);
     after_event(node);
+}
+
+void sim_node_set_fetch_delay(struct sim_node *node, const struct delay *delay)
+{
+    const struct cluster_sim *cluster = node->cluster;
+    if (cluster->miss_one_in != 0)
+        store_sim_simulate_misses(node->data, cluster->miss_one_in, cluster->has_harsh_cache, delay,
+                                  on_fetched);
 }
 
 void sim_node_stop(struct sim_node *node)

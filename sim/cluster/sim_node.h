@@ -119,6 +119,9 @@ void sim_node_lose_power(struct sim_node *node, bool lucky);
 void sim_node_stop(struct sim_node *node);
 void sim_node_continue(struct sim_node *node);
 
+// Sets how long a cache miss takes in the node's current process.
+void sim_node_set_fetch_delay(struct sim_node *node, const struct delay *delay);
+
 // Ends the turn of a running node whose host was called directly, as the HTTP server does.
 void sim_node_after_call(struct sim_node *node);
 

@@ -329,6 +329,16 @@ static bool fill_disks(struct faults *faults, struct rng *rng)
     return true;
 }
 
+// Without a reserve, a follower gets batches that it cannot store before their primary learns that
+// its disk is full (rule 12).
+static bool exhaust_disk(struct faults *faults, const struct fault *fault, struct rng *rng)
+{
+    enum { SPARE_BYTES_MAX = 200 };
+    const struct sim_node *node = fault_node(faults, fault, rng);
+    store_sim_limit_space(node->data, rng_below(rng, SPARE_BYTES_MAX), 0);
+    return true;
+}
+
 static void free_disks(struct faults *faults)
 {
     for (unsigned i = 0; i < faults->cluster->node_count; i++)
@@ -374,6 +384,8 @@ static bool begin_disk_fault(struct fault_event *event, struct rng *rng)
     case FAULT_DISK_BREAKS:
         return break_disk(faults, event, rng);
     case FAULT_DISK_FULL:
+        if (faults->plan->exhausts_disks)
+            return exhaust_disk(faults, event->fault, rng);
         return rng_one_in(rng, 2) ? fill_disks(faults, rng) : break_disk(faults, event, rng);
     case FAULT_READS_FAIL:
         return fail_reads(faults, event, rng);

@@ -227,6 +227,38 @@ static void split_shards(struct single_run *run)
     scripted_run_wait(&run->script, 0, 10);
 }
 
+static void set_fetch_delays(struct cluster_sim *cluster, const struct delay *delay)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i].state != SIM_NODE_DEAD)
+            sim_node_set_fetch_delay(&cluster->nodes[i], delay);
+}
+
+// A write waits for a fetch while its primary hands the slot over and gets it back. The gateway's
+// retry then finds the first attempt still there (rule 26).
+static void hand_over_and_back(struct single_run *run)
+{
+    static const struct delay stall = {.us_min = 1500 * 1000, .us_max = 2500 * 1000};
+    struct cluster_sim *cluster = run->script.cluster;
+    const struct sim_node *other = cluster_sim_other(cluster, run->victim->index);
+    node_id id = sim_node_status(run->victim).self;
+    prefer(run, id);
+    scripted_run_wait(&run->script, 300, 300);
+    set_fetch_delays(cluster, &stall);
+    scripted_run_wait(&run->script, 300, 300);
+    prefer(run, sim_node_status(other).self);
+    scripted_run_wait(&run->script, 100, 600);
+    prefer(run, id);
+    scripted_run_wait(&run->script, 300, 300);
+    set_fetch_delays(cluster, &cluster->fetch);
+    prefer(run, NODE_NONE);
+}
+
+static const struct single_fault stalled_handover = {.name =
+                                                         "a handover and back during slow fetches",
+                                                     .inject = hand_over_and_back,
+                                                     .disturbance = DISTURBANCE_ANY};
+
 static void run_with_wrong_clock(struct single_run *run)
 {
     clock_sim_set_wall(run->victim->clock, run->clock_step_ms);
@@ -290,6 +322,8 @@ static void single_play(void *state)
             left -= fault->weights[run->script.variant];
         run_single_round(run, fault);
     }
+    if (run->script.cluster->miss_one_in != 0 && run->script.cluster->violation == NULL)
+        run_single_round(run, &stalled_handover);
     // Keys with a TTL still exist, so this also checks their index entries.
     if (run->script.cluster->violation == NULL)
         replica_checks_scrub(run->script.cluster);

@@ -22,6 +22,7 @@
     X(JOURNAL_KEYS, "journal-keys", 1, 30)                                                         \
     X(LEFTOVER_BYTES, "leftover-bytes", 1, 200)                                                    \
     X(LISTING_VISITS, "listing-visits", 4, 30)                                                     \
+    X(POP_PART_BYTES, "pop-part-bytes", 40, 100)                                                   \
     X(PUBLISHED_BYTES, "published-bytes", 1, 40)                                                   \
     X(REQUEST_BYTES, "request-bytes", 10, 300)                                                     \
     X(SAVED_VERSION_BYTES, "saved-version-bytes", 1, 1000)                                         \
