@@ -1,6 +1,7 @@
 #include "core/optimistic/handover.h"
 
 #include "core/first_wins/decisions.h"
+#include "core/gossip/hello.h"
 #include "core/gossip/sessions.h"
 
 enum {
@@ -52,6 +53,33 @@ static struct peer *find_near(const struct gossip *gossip, uint64_t space)
     return best;
 }
 
+// The periodic hello goes to a random peer, and most peers of a removed node may be gone.
+static void greet_next_member(struct gossip *gossip, struct effects *effects)
+{
+    struct peer *next = NULL;
+    for (uint32_t i = 0; i < gossip->peers.count; i++) {
+        struct peer *peer = gossip->peers.list[i];
+        if (peer->is_member && (next == NULL || peer->tried_us < next->tried_us))
+            next = peer;
+    }
+    if (next == NULL)
+        return;
+    peer_try(next, gossip->now_us);
+    hello_ask(gossip, effects, next->store_id);
+}
+
+// Returns false if no reachable peer is known to take the replica's data.
+static bool give(struct gossip *gossip, struct effects *effects, struct replica *replica)
+{
+    const struct peer *peer = find_near(gossip, replica->space.id);
+    if (peer == NULL)
+        return false;
+    // If the anti-entropy session cannot be opened now, the next tick tries again.
+    enum err error = sessions_open(gossip, effects, replica, peer->store_id, false);
+    (void)error;
+    return true;
+}
+
 // Stops accepting new data if this node was removed from the cluster and has no bundle import or
 // export running. Open anti-entropy sessions are dropped, so that no peer concludes that its writes
 // are safe on this node.
@@ -71,16 +99,13 @@ void handover_tick(struct gossip *gossip, struct effects *effects)
         return;
     if (gossip->now_us >= gossip->next_handover_us) {
         gossip->next_handover_us = gossip->now_us + AGAIN_US;
+        bool lacks_peer = false;
         for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
             struct replica *replica = LIST_ITEM(at, struct replica, link);
-            const struct peer *peer =
-                has_to_give(gossip, replica) ? find_near(gossip, replica->space.id) : NULL;
-            // If the anti-entropy session cannot be opened now, the next tick tries again.
-            enum err error = peer == NULL
-                                 ? ERR_OK
-                                 : sessions_open(gossip, effects, replica, peer->store_id, false);
-            (void)error;
+            lacks_peer |= has_to_give(gossip, replica) && !give(gossip, effects, replica);
         }
+        if (lacks_peer && gossip->parts_for_good)
+            greet_next_member(gossip, effects);
     }
     effects_wake(effects, gossip->next_handover_us);
 }

@@ -93,6 +93,26 @@ static struct gossip_bench *removed_member(void)
     return bench;
 }
 
+TEST(test_handover__a_removed_peer_greets_a_member_that_was_unreachable)
+{
+    enum { PEERS = 8 };
+    struct gossip_bench *bench = gossip_bench_new_quiet(PEERS);
+    const struct gossip *gossip = gossip_bench_core(bench, A);
+    for (unsigned peer = MEMBER; peer < PEERS; peer++)
+        gossip_bench_isolate(bench, peer, true);
+    gossip_bench_meet_all(bench);
+    meet_member(bench, A, MEMBER);
+    gossip_bench_put(bench, A, "k", "entrusted");
+    gossip_bench_run(bench, 2 * SOON_US);
+    part(bench, A, true);
+    gossip_bench_run(bench, 2 * SOON_US);
+    gossip_bench_isolate(bench, MEMBER, false);
+    gossip_bench_run(bench, 2 * SOON_US);
+    assert_true(handover_is_over(gossip));
+    assert_string_equal(gossip_bench_read(bench, MEMBER, "k"), "entrusted");
+    gossip_bench_free(bench);
+}
+
 TEST(test_handover__a_removed_peer_stays_until_a_member_has_all)
 {
     struct gossip_bench *bench = removed_member();
