@@ -1,6 +1,7 @@
 #include "sim/runs/replica_checks.h"
 
 #include "base/check.h"
+#include "core/map/shares.h"
 #include "core/strong/strong_state.h"
 #include "base/hash.h"
 #include "core/strong/storage/slot_sizes.h"
@@ -194,6 +195,13 @@ static size_t count_ranges(const struct cluster_sim *cluster)
     return cluster->sync_range_items != 0 ? records / cluster->sync_range_items : 0;
 }
 
+static uint64_t count_awaited_copies(const struct cluster_sim *cluster)
+{
+    struct shares shares;
+    shares_count(&shares, &cluster->newest);
+    return shares_awaited_by(&shares, cluster_map_live(&cluster->newest));
+}
+
 void replica_checks_scrub(struct cluster_sim *cluster)
 {
     const struct sim_node *node = NULL;
@@ -205,9 +213,16 @@ void replica_checks_scrub(struct cluster_sim *cluster)
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (cluster->nodes[i].host != NULL && host_scrub(cluster->nodes[i].host) == ERR_OK)
             node = &cluster->nodes[i];
-    for (unsigned attempt = 0; node != NULL && attempt < attempts_max; attempt++) {
+    uint64_t fewest_awaited = count_awaited_copies(cluster);
+    for (size_t attempt = 0; node != NULL && attempt < attempts_max; attempt++) {
         timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + PAUSE_US);
         node = find_scrubbing(cluster);
+        // A catch-up takes a map for each promotion, so the round after which it advanced is free.
+        uint64_t awaited = count_awaited_copies(cluster);
+        if (awaited < fewest_awaited) {
+            fewest_awaited = awaited;
+            attempts_max++;
+        }
     }
     if (node != NULL)
         cluster_sim_violation(cluster, "the scrub or a repair of node %u does not end",
