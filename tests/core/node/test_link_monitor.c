@@ -63,6 +63,18 @@ TEST(test_link_monitor__accepts_the_distance_at_which_a_process_starts)
     assert_false(is_slow_after(60, SLOW_US));
 }
 
+TEST(test_link_monitor__allows_for_clock_drift_in_an_echo_that_a_partition_has_delayed)
+{
+    enum { PARTITION_US = 20 * SECOND_US, CLOCK_GAIN_US = PARTITION_US / 50 };
+    begin();
+    assert_false(is_slow_after(1, SLOW_US));
+    const struct message_health_report echo = {.echo_us = now_us,
+                                               .held_us = PARTITION_US + CLOCK_GAIN_US};
+    now_us += PARTITION_US + SLOW_US;
+    link_monitor_on_message(&monitor, &map.nodes[0], &echo, 0, now_us);
+    assert_false(is_slow_after(60, SLOW_US));
+}
+
 TEST(test_link_monitor__ignores_slow_round_trips_that_include_a_long_turn)
 {
     begin();

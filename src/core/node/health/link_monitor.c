@@ -1,5 +1,7 @@
 #include "core/node/health/link_monitor.h"
 
+#include "core/map/lease.h"
+
 // A longer wait for the echo means that messages were lost, and lets the clocks' rates matter.
 #define HELD_US_MAX (2 * LEASE_MS_MOST * UINT64_C(1000))
 
@@ -21,8 +23,6 @@ void link_monitor_stamp(const struct link_monitor *monitor, const struct map_nod
 
 static void judge(struct link_state *link, uint64_t round_trip_us, bool was_busy, uint64_t now_us)
 {
-    if (link->fastest_us == 0 || round_trip_us < link->fastest_us)
-        link->fastest_us = round_trip_us;
     if (round_trip_us < LINK_SLOW_US || round_trip_us < LINK_SLOWER_TIMES * link->fastest_us) {
         link->slow_samples = 0;
         link->fast_samples += link->fast_samples < LINK_FAST_SAMPLES;
@@ -53,6 +53,11 @@ void link_monitor_on_message(struct link_monitor *monitor, const struct map_node
         return;
     uint64_t elapsed_us = now_us - message->echo_us;
     uint64_t round_trip_us = elapsed_us > message->held_us ? elapsed_us - message->held_us : 1;
+    // The two clocks may drift apart while the member holds the echo. A fastest round trip that was
+    // too short would make a long link slow until one of its ends restarts.
+    uint64_t at_most_us = round_trip_us + message->held_us * 2 * LEASE_DRIFT_PPM_MAX / 1000000;
+    if (link->fastest_us == 0 || at_most_us < link->fastest_us)
+        link->fastest_us = at_most_us;
     judge(link, round_trip_us, message->echo_us <= busy_us, now_us);
 }
 
