@@ -2,7 +2,7 @@
 
 import unittest
 
-from sanitized_seeds import GOSSIP, REDIS, REPLICATION, SanitizedTest
+from sanitized_seeds import GOSSIP, ONLY_LONG, REDIS, REPLICATION, SanitizedTest
 
 
 class Remaining(SanitizedTest):
@@ -10,6 +10,7 @@ class Remaining(SanitizedTest):
         for arguments, (first, last) in (REPLICATION | REDIS | GOSSIP).items():
             if last > first:
                 self.run_seeds(arguments, first + 1, last)
+        self.run_first_seeds(ONLY_LONG)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The seeds that run under the sanitizers. `make test` runs the first of each range, and `make test-long` the rest."""
+"""The seeds that run under the sanitizers. `make test` runs the first of most ranges, and `make test-long` the rest."""
 
 import subprocess
 import unittest
@@ -15,21 +15,16 @@ REPLICATION: Runs = {
     " --nodes 3 --rounds 1": (1, 2),
     "liveness": (5, 8),
     "recovery": (9, 11),
-    "damage": (1, 1),
-    "clocks": (1, 1),
 }
 REDIS: Runs = {
     "commands": (1, 3),
-    "eviction": (1, 1),
-    "expiry": (1, 1),
     "jobs": (1, 1),
-    "connections": (1, 1),
-    "pipelines": (1, 1),
 }
 GOSSIP: Runs = {
     "optimistic": (1, 2),
     "epidemic run": (1, 12),
 }
+ONLY_LONG: Runs = dict.fromkeys(["damage", "clocks", "eviction", "expiry", "connections", "pipelines"], (1, 1))
 
 
 class SanitizedTest(unittest.TestCase):

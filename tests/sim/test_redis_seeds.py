@@ -1,4 +1,4 @@
-"""Runs one seed of each simulator of Redis workloads under the sanitizers."""
+"""Runs one seed of the simulators of Redis commands and job queues under the sanitizers."""
 
 import unittest
 

@@ -1,4 +1,4 @@
-"""Runs one seed of each simulator of strong replication under the sanitizers."""
+"""Runs one seed of the main simulators of strong replication under the sanitizers."""
 
 import unittest
 
