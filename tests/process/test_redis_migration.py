@@ -189,6 +189,14 @@ class MigrationTest(test_redis.RedisTest):
                                        environment={"REDISCLI_AUTH": ""})
             self.assertEqual((ran.status != 0, message in ran.errors, "secret" in ran.errors), (True, True, False), ran)
 
+    def test_a_password_for_a_server_without_one_is_explained(self) -> None:
+        self.source.config_set("requirepass", "")
+        self.addCleanup(self.source.config_set, "requirepass", PASSWORD)
+        ran = self.cluster.command("import", f"redis://127.0.0.1:{self.source_port}",
+                                   environment={"REDISCLI_AUTH": "left over"})
+        self.assertNotEqual(ran.status, 0)
+        self.assertIn("the server has no password; unset REDISCLI_AUTH", ran.errors)
+
     def test_every_type_survives_export_and_import(self) -> None:
         fill(self.target, 4200)
         self.target.rpush(b"\xff" * 65536, "longest key")

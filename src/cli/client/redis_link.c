@@ -254,6 +254,10 @@ static enum err authenticate(struct redis_link *link)
         return ERR_OK;
     const char *const words[] = {"AUTH", has_user ? user : password, password};
     enum err error = redis_link_call(link, words, has_user ? 3 : 2);
+    if (error == ERR_OK && redis_link_replied(link, "-ERR AUTH <password> called without"))
+        return redis_link_fail(link, ERR_INVALID,
+                               "the server has no password; unset REDISCLI_AUTH, or remove the "
+                               "password from the URL");
     // Do not show the server's error, because it may quote the command's arguments, which include
     // the password.
     if (error == ERR_OK && link->line.bytes[0] != '+')
