@@ -48,6 +48,17 @@ static bool is_repeated(struct txn *txn, const struct request *request, const st
     return true;
 }
 
+// A key's record lists the idempotent writes that it has seen. Until a damaged record is repaired,
+// a retry therefore looks like a new write.
+static bool may_be_repeated(const struct txn *txn, const struct request *request,
+                            const struct key *key)
+{
+    const struct txn_setting *setting = &txn->setting;
+    return key->exists && key->type == VALUE_LOST &&
+           !operation_id_is_zero(request->item.operation) && setting->awaits_copy != NULL &&
+           setting->awaits_copy(setting->source, store_key_slice(&key->name));
+}
+
 static void delete_key(struct txn *txn, const struct request *request, struct key *key)
 {
     const struct done_operation done = {.id = request->item.operation,
@@ -69,7 +80,9 @@ static struct reply write_key(struct txn *txn, const struct request *request)
     struct reply reply = {.existed = key.exists, .stamp = key.stamp};
     if (is_repeated(txn, request, &key, &reply))
         return reply;
-    if (!condition_holds(item, &key))
+    if (may_be_repeated(txn, request, &key))
+        txn_fail(txn, ERR_CORRUPT);
+    else if (!condition_holds(item, &key))
         reply.error = ERR_MISMATCH;
     else if (request->kind == REQUEST_PUT && txn->setting.is_full)
         txn_fail(txn, ERR_FULL);

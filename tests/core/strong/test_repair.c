@@ -197,6 +197,19 @@ TEST_WITH(test_repair__a_learner_keeps_the_only_good_copy, NULL, broken_rule_men
     broken_rule_goes_wrong(RULE_CHECK_SOURCE, a_damaged_source_spoils_a_learner);
 }
 
+TEST(test_repair__an_idempotent_write_fails_while_its_key_awaits_a_copy)
+{
+    struct strong_bench *bench = leave_p_alone();
+    assert_int_equal(scenario_result(bench, scenario_write_once(bench, P, OTHER, "3", 1)), ERR_OK);
+    damage_corrupt(bench, P, OTHER);
+    (void)bench_read(bench, P, OTHER);
+    damage_settle(bench);
+    uint64_t retry = scenario_write_once(bench, P, OTHER, "3", 1);
+    assert_int_equal(scenario_result(bench, retry), ERR_CORRUPT);
+    assert_int_equal(scenario_result(bench, bench_put(bench, P, OTHER, "4")), ERR_OK);
+    bench_free(bench);
+}
+
 TEST(test_repair__a_key_without_a_current_copy_fails_alone_and_can_be_deleted)
 {
     struct strong_bench *bench = leave_p_alone();
