@@ -195,11 +195,15 @@ static size_t count_ranges(const struct cluster_sim *cluster)
     return cluster->sync_range_items != 0 ? records / cluster->sync_range_items : 0;
 }
 
-static uint64_t count_awaited_copies(const struct cluster_sim *cluster)
+bool replica_checks_has_promoted(const struct cluster_sim *cluster, uint64_t *fewest_awaited)
 {
     struct shares shares;
     shares_count(&shares, &cluster->newest);
-    return shares_awaited_by(&shares, cluster_map_live(&cluster->newest));
+    uint64_t awaited = shares_awaited_by(&shares, cluster_map_live(&cluster->newest));
+    if (awaited >= *fewest_awaited)
+        return false;
+    *fewest_awaited = awaited;
+    return true;
 }
 
 void replica_checks_scrub(struct cluster_sim *cluster)
@@ -213,16 +217,13 @@ void replica_checks_scrub(struct cluster_sim *cluster)
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (cluster->nodes[i].host != NULL && host_scrub(cluster->nodes[i].host) == ERR_OK)
             node = &cluster->nodes[i];
-    uint64_t fewest_awaited = count_awaited_copies(cluster);
+    uint64_t fewest_awaited = UINT64_MAX;
     for (size_t attempt = 0; node != NULL && attempt < attempts_max; attempt++) {
         timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + PAUSE_US);
         node = find_scrubbing(cluster);
-        // A catch-up takes a map for each promotion, so the round after which it advanced is free.
-        uint64_t awaited = count_awaited_copies(cluster);
-        if (awaited < fewest_awaited) {
-            fewest_awaited = awaited;
+        // Each promotion takes a map, which repeats a round of comparisons.
+        if (replica_checks_has_promoted(cluster, &fewest_awaited))
             attempts_max++;
-        }
     }
     if (node != NULL)
         cluster_sim_violation(cluster, "the scrub or a repair of node %u does not end",
