@@ -176,17 +176,12 @@ void choices_draw(struct choices *choices, uint64_t seed)
     if (choices->of[CHOICE_IDLE_HOURS] != 0 && !choices->is_pinned[CHOICE_KEYSPACE_COUNT] &&
         choices->of[CHOICE_KEYSPACE_COUNT] > IDLE_KEYSPACES_MAX)
         choices->of[CHOICE_KEYSPACE_COUNT] = IDLE_KEYSPACES_MAX;
-    // A small account or limit admits about one write per commit. With slow commits, the script's
-    // clients would overload even a healthy cluster.
-    enum { SLOW_COMMIT_US = 20 * 1000 };
-    bool needs_throughput =
-        choices->of[CHOICE_MINORITY] != 0 &&
-        choices->of[CHOICE_ROUND_TRIP_US] + choices->of[CHOICE_FSYNC_US] >= SLOW_COMMIT_US;
-    if (needs_throughput && !choices->is_pinned[CHOICE_ACCOUNT_KIB])
-        choices->of[CHOICE_ACCOUNT_KIB] = 0;
 #ifdef BRUSIO_MUTANTS
-    enum { SHARD_BYTES = CHOICE_FIRST_LIMIT + LIMIT_SHARD_BYTES };
-    if (needs_throughput && !choices->is_pinned[SHARD_BYTES])
+    // This limit admits about one write per commit. With slow commits, the script's clients would
+    // overload even a healthy cluster.
+    enum { SHARD_BYTES = CHOICE_FIRST_LIMIT + LIMIT_SHARD_BYTES, SLOW_COMMIT_US = 20 * 1000 };
+    if (choices->of[CHOICE_MINORITY] != 0 && !choices->is_pinned[SHARD_BYTES] &&
+        choices->of[CHOICE_ROUND_TRIP_US] + choices->of[CHOICE_FSYNC_US] >= SLOW_COMMIT_US)
         choices->of[SHARD_BYTES] = 0;
 #endif
 }
