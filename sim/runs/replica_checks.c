@@ -197,9 +197,7 @@ static size_t count_ranges(const struct cluster_sim *cluster)
 
 bool replica_checks_has_promoted(const struct cluster_sim *cluster, uint64_t *fewest_awaited)
 {
-    struct shares shares;
-    shares_count(&shares, &cluster->newest);
-    uint64_t awaited = shares_awaited_by(&shares, cluster_map_live(&cluster->newest));
+    uint64_t awaited = shares_count_awaited(&cluster->newest);
     if (awaited >= *fewest_awaited)
         return false;
     *fewest_awaited = awaited;

@@ -19,13 +19,6 @@ static struct want_admit new_node(const struct cluster_map *map)
     return admit;
 }
 
-static uint64_t count_awaited(const struct cluster_map *map)
-{
-    struct shares shares;
-    shares_count(&shares, map);
-    return shares_awaited_by(&shares, cluster_map_live(map));
-}
-
 // Edits the cluster map as if all pending data moves had finished. A slot stays unchanged if all of
 // its in-sync replicas are down, or if all of its desired replicas are down.
 static void complete_moves(struct cluster_map *map)
@@ -60,8 +53,8 @@ void dry_run_compute(const struct cluster_map *map, const struct change *change,
         wants_add_part(wants, change->keyspace);
     CHECK(next_map_compute(map, wants, &out->map));
     free(wants);
-    uint64_t before = count_awaited(map);
-    uint64_t after = count_awaited(&out->map);
+    uint64_t before = shares_count_awaited(map);
+    uint64_t after = shares_count_awaited(&out->map);
     out->moves = after > before ? after - before : 0;
     complete_moves(&out->map);
 }

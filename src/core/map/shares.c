@@ -38,3 +38,10 @@ uint64_t shares_awaited_by(const struct shares *shares, node_set nodes)
         awaited += shares->awaited[id];
     return awaited;
 }
+
+uint64_t shares_count_awaited(const struct cluster_map *map)
+{
+    struct shares shares;
+    shares_count(&shares, map);
+    return shares_awaited_by(&shares, cluster_map_live(map));
+}

@@ -19,5 +19,7 @@ void shares_count(struct shares *shares, const struct cluster_map *map);
 
 // Returns how many slot copies the nodes in `nodes` have been assigned but are not in sync for yet.
 uint64_t shares_awaited_by(const struct shares *shares, node_set nodes);
+// Returns how many copies of slots the live nodes still lack.
+uint64_t shares_count_awaited(const struct cluster_map *map);
 
 #endif
