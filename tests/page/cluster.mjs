@@ -105,6 +105,33 @@ test("a size limit can be set and removed", () =>
         }
     }));
 
+/** Dismisses the open dialog, and clicks `opener` before the browser can deliver the dialog's `close` event. */
+async function reopenAtOnce(opener, isEscape) {
+    const dialog = document.querySelector("dialog");
+    const closed = new Promise((resolve) => dialog.addEventListener("close", resolve));
+    if (isEscape) dialog.requestClose();
+    else dialog.querySelector("button[type=button]").click();
+    await null; // lets the page render
+    opener.click();
+    await closed;
+}
+
+test("a dialog can be opened again right after it was dismissed", () =>
+    open(async (page) => {
+        const opener = button(page, "Change limit of default");
+        const limit = page.getByRole("dialog").getByLabel("Limit in MB");
+        const element = await opener.elementHandle();
+        await opener.click();
+        for (const isEscape of [false, true]) {
+            await limit.fill("7");
+            await element.evaluate(reopenAtOnce, isEscape);
+            await limit.waitFor();
+            assert.equal(await limit.inputValue(), "0");
+        }
+        await page.keyboard.press("Escape");
+        await limit.waitFor({ state: "detached" });
+    }));
+
 /** Returns a history with one read per second for half an hour, followed by half an hour without samples. */
 function hourWithGap(steps) {
     const half = (value) => Array.from({ length: steps }, (_, at) => (at < steps / 2 ? value : null));

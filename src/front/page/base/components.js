@@ -177,9 +177,21 @@ export function Dialog({ title, onClose, content }) {
     useEffect(() => {
         dialog.current?.showModal();
     }, []);
-    // Closing the dialog before it is unmounted makes the browser restore the previous focus.
-    const close = () => dialog.current?.close();
-    return html`<dialog ref=${dialog} aria-labelledby="dialog-title" onClose=${onClose}>
+    // The browser delivers `close` only with the next frame. By then, the user may have opened the dialog again.
+    const close = () => {
+        const element = dialog.current;
+        if (element === null) return;
+        dialog.current = null;
+        // Closing the dialog before it is unmounted makes the browser restore the previous focus.
+        element.close();
+        onClose();
+    };
+    /**
+     * Escape cancels the dialog. A file input also emits this event, when its picker is dismissed.
+     * @param {Event} event
+     */
+    const onCancel = (event) => event.target === event.currentTarget && close();
+    return html`<dialog ref=${dialog} aria-labelledby="dialog-title" onCancel=${onCancel} onClose=${close}>
         <h2 id="dialog-title">${title}</h2>${content(close)}
     </dialog>`;
 }
