@@ -7,6 +7,7 @@
 //  3. after the minority is switched off, the others still take writes, and have every write that
 //     was acknowledged.
 
+#include "base/memory_account.h"
 #include "sim/cluster/environment.h"
 #include "sim/cluster/notifier_sim.h"
 #include "sim/faults/faults.h"
@@ -227,6 +228,17 @@ static uint64_t bound_us(const struct minority_run *run, unsigned leases)
            ROUND_TRIPS_MAX * cluster->round_trip_us + FSYNCS_MAX * cluster->sync.us_max;
 }
 
+// The bound ends when the shard commits again, but the script sees only its own writes, which queue
+// behind the workloads' requests. If the tail is smaller than one of those writes, each operation
+// in that queue can take a commit of its own. No real node has such a small memory account.
+static uint64_t queueing_us(const struct cluster_sim *cluster)
+{
+    if (cluster->account_bytes == 0 ||
+        memory_share_of(cluster->account_bytes, SHARE_TAIL) >= MINORITY_VALUE_BYTES)
+        return 0;
+    return OPERATIONS * (cluster->round_trip_us + cluster->sync.us_max);
+}
+
 // Writes for `duration_us`, and then until a write to each slot has succeeded.
 static void minority_write_for(struct minority_run *run, uint64_t pause_us_max,
                                uint64_t duration_us)
@@ -235,6 +247,7 @@ static void minority_write_for(struct minority_run *run, uint64_t pause_us_max,
     uint64_t now_us = scripted_run_now_us(&run->script);
     uint64_t end_us = now_us + duration_us;
     uint64_t oldest_us = now_us;
+    pause_us_max += queueing_us(cluster);
     for (unsigned i = 0; i < SLOTS_WRITTEN; i++)
         run->written_us[i] = now_us;
     while (oldest_us < end_us && cluster->violation == NULL) {

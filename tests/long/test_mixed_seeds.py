@@ -34,6 +34,9 @@ class Seeds(Mixed):
         self.assert_pass("9100280", "9100601", "9100832")
         self.run_all(seeds.FAST, 9100467, 9100467, "--without", "groups")  # that choice changes the seed's faults
 
+    def test_the_backlog_of_an_outage_drains_through_a_tiny_tail(self) -> None:
+        self.assert_pass("31604")
+
     def test_a_quorum_resumes_without_a_suspect_in_a_drill(self) -> None:
         self.assert_pass("9100882")
 
