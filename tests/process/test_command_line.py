@@ -180,6 +180,13 @@ class CommandLine(cluster.ClusterTest):
         keyspace = self.cluster.client(3).ask("GET", "/v1/keyspaces/default").json()["keyspace"]
         self.assertEqual((keyspace["strategy"], keyspace["replication_factor"]), ("consistent", 2))
 
+    def test_sharding_warns_that_it_lowers_the_automatic_minimum(self):
+        self.run_json("keyspaces", "create", "warned")
+        change = ("keyspaces", "change", "warned", "--strategy", "consistent")
+        self.assertIn("'brusio keyspaces change warned --min-in-sync 2'", self.cluster.succeed(*change).errors)
+        self.run_command(OK, *change, "--min-in-sync", "2")
+        self.run_json("keyspaces", "delete", "warned", "--yes")
+
     def test_keyspaces(self):
         self.run_json("keyspaces", "create", "made", "--strategy", "consistent", "--replication-factor", "2")
         self.assertEqual(self.fail_json(FAILED, "keyspaces", "create", "made")["error"], "exists")

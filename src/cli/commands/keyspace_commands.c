@@ -204,6 +204,25 @@ enum exit_code keyspaces_create_command(struct session *session)
     return finish(session, e, "created", &copies, &detail);
 }
 
+// Sharding lowers an automatic `min-in-sync` to 1. The change stands even if this check fails.
+static void warn_of_single_copies(struct session *session)
+{
+    struct keyspace_list list;
+    keyspace_list_init(&list);
+    bool is_listed = keyspace_list_fetch(&list, &session->client, &(struct errmsg){0}) == ERR_OK;
+    for (size_t i = 0; is_listed && i < list.count; i++) {
+        const struct keyspace_entry *entry = &list.entries[i];
+        bool could_require_two = entry->has_auto_minimum && entry->copies.wanted > 1;
+        if (strcmp(entry->name, session->words[0]) == 0 && could_require_two &&
+            entry->min_in_sync == 1)
+            fprintf(stderr,
+                    "brusio: after failures, a write can be acknowledged on one copy; "
+                    "to require two, run 'brusio keyspaces change %s --min-in-sync 2'\n",
+                    entry->name);
+    }
+    keyspace_list_release(&list);
+}
+
 enum exit_code keyspaces_change_command(struct session *session)
 {
     struct errmsg detail = {0};
@@ -214,6 +233,8 @@ enum exit_code keyspaces_change_command(struct session *session)
     struct keyspace_settings settings = settings_of(session);
     enum err e = keyspace_change(&session->client, session->words[0], &settings, &copies, &detail);
     json_decref(settings.options);
+    if (e == ERR_OK && settings.strategy != NULL && !session->output.json)
+        warn_of_single_copies(session);
     return finish(session, e, "changed", &copies, &detail);
 }
 
