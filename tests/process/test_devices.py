@@ -77,6 +77,7 @@ class Devices(cluster.ClusterTest):
         self.expect(board.own().post("/v1/txn", {"keyspace": "seats", "then": [{"op": "get", "key": "1A"}]}), 200)
         self.expect(board.own().post("/v1/txn", {"keyspace": "seats", "then": [{"op": "delete", "key": "1A"}]}), 403)
         van.stop()
+        self.assertIn("brusio join --dir", van.command("keyspaces").errors)
         anna = self.put(self.office.client(1), "seats/1A", "Anna")
         self.assertEqual(people.ask(self.office.client(1), "GET", anna)["outcome"], "final")
         self.assertGreater(await_entry(self.office.client(1), name="van", keyspace="seats", unsent=0)["behind"], 0)
@@ -435,6 +436,7 @@ class Devices(cluster.ClusterTest):
         self.join("van")
         second = guests.Guest()
         self.addCleanup(second.end)
+        self.assertIn("It adds no channel", self.office.succeed("invite", "--person", "van").errors)
         self.assertIn("single device", second.command("join", self.invite("--person", "van")).errors)
 
     def test_an_absent_roaming_peer_is_listed_even_after_a_restore(self) -> None:

@@ -276,7 +276,8 @@ enum err cluster_client_of_all(const struct cluster *cluster, size_t last, long 
     if (e == ERR_OK && last < count && process_running(&cluster->file.nodes[last].process))
         e = add_node(target, cluster, last, detail);
     if (e == ERR_OK && target->endpoint_count == 0)
-        e = advice_set(detail, ERR_UNAVAILABLE, cluster->directory, "cluster start",
+        e = advice_set(detail, ERR_UNAVAILABLE, cluster->directory,
+                       cluster->file.is_guest ? "join" : "cluster start",
                        "no node of this cluster is running; to start the nodes, run");
     if (e == ERR_OK)
         e = begin_client(cluster, target, timeout_ms, client, detail);

@@ -34,12 +34,13 @@ static enum exit_code exit_code_of(enum err e)
 }
 
 // Whether the nodes of a local cluster are all that was asked, and none of them runs.
-static bool is_stopped(const char *directory)
+static bool is_stopped(const char *directory, bool *is_guest)
 {
     struct cluster_file *file = memory_zeroed(1, sizeof *file);
     bool stopped = cluster_file_load(file, directory, NULL) == ERR_OK;
     for (size_t i = 0; stopped && i < file->node_count; i++)
         stopped = !process_running(&file->nodes[i].process);
+    *is_guest = file->is_guest;
     free(file);
     return stopped;
 }
@@ -49,11 +50,14 @@ enum exit_code session_fail(const struct session *session, enum err e, const str
     const char *directory = session_directory(session);
     struct errmsg advice;
     const char *hint = strstr(detail->text, " (");
-    if (e == ERR_NETWORK && directory != NULL && is_stopped(directory)) {
-        advice_set(&advice, e, directory, "cluster start",
-                   "%.*s; no node of the cluster in %.150s is running; to start the nodes, run",
-                   (int)(hint != NULL ? (size_t)(hint - detail->text) : strlen(detail->text)),
-                   detail->text, directory);
+    bool is_guest = false;
+    if (e == ERR_NETWORK && directory != NULL && is_stopped(directory, &is_guest)) {
+        advice_set(
+            &advice, e, directory, is_guest ? "join" : "cluster start",
+            is_guest ? "%.*s; the guest peer in %.150s is not running; to start it, run"
+                     : "%.*s; no node of the cluster in %.150s is running; to start the nodes, run",
+            (int)(hint != NULL ? (size_t)(hint - detail->text) : strlen(detail->text)),
+            detail->text, directory);
         detail = &advice;
     }
     output_error(&session->output, err_name(e),

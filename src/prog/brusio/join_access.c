@@ -61,8 +61,8 @@ void join_access_explain(const struct join_access *access, struct buf *out)
     if (json_array_size(access->lost) > 0)
         buf_append_format(out, "You can still read and export the data that the peer has.\n");
     else if (access->is_denied)
-        buf_append_format(out,
-                          "\nThe cluster grants this computer no channel. Its channels were "
-                          "deleted, or the cluster\nwas restored from a backup older than your "
-                          "invitation. Ask for a new invitation.\n");
+        buf_append_format(
+            out, "\nThe cluster grants this computer no channel. Its channels were "
+                 "revoked or deleted, or the\ncluster was restored from a backup older than your "
+                 "invitation. Ask for a new invitation\nthat names a channel.\n");
 }

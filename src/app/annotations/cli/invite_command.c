@@ -63,6 +63,8 @@ static void print_link(const struct session *session, const json_t *answer)
     if (channels.length > 0) {
         fprintf(stderr, ". It grants the role %s in ", sharing_role(session));
         output_printable(stderr, buf_slice(&channels));
+    } else {
+        fprintf(stderr, ". It adds no channel; to restore a revoked one, pass --channel too");
     }
     fprintf(stderr, ".\nSend it privately. %s: brusio join 'LINK'\n",
             options_have(&session->options, OPTION_KEYSPACE) ? "On the device, run"

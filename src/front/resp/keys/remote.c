@@ -93,7 +93,7 @@ bool remote_admit(struct client *client, const struct command *command, uint32_t
     else if (command->keys.last != command->keys.first)
         remote_refuse_transaction(client, keyspace);
     else
-        refuse_optimistic(client, keyspace, "conditional or read-modify-write commands");
+        refuse_optimistic(client, keyspace, "read-modify-write commands");
     return false;
 }
 
