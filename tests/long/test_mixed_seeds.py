@@ -37,6 +37,9 @@ class Seeds(Mixed):
     def test_the_backlog_of_an_outage_drains_through_a_tiny_tail(self) -> None:
         self.assert_pass("31604")
 
+    def test_a_primary_with_a_wrong_mtu_does_not_become_the_only_copy(self) -> None:
+        self.assert_pass("298241124")
+
     def test_a_quorum_resumes_without_a_suspect_in_a_drill(self) -> None:
         self.assert_pass("9100882")
 

@@ -6,6 +6,8 @@
 
 // At the default lease. A primary that keeps reporting one follower does so more often than this.
 enum { MEMORY_US = 40 * 1000 * 1000 };
+// Also at the default lease. A primary needs 2 seconds to report a replica.
+enum { LEARNER_WAIT_US = 3 * 1000 * 1000 };
 
 void stuck_reports_forget(struct stuck_reports *reports, node_id id)
 {
@@ -114,6 +116,34 @@ static node_set with_same_reporters(const node_set stuck_by[NODES_MAX + 1],
     return (keeps_majority ? nodes : 0) | node_bit(chosen);
 }
 
+// Returns whether the shard would continue on its primary alone without the member, although
+// another replica is catching up.
+static bool leaves_primary_alone(const struct cluster_map *map, const struct keyspace *keyspace,
+                                 const struct replica_set *set, node_id id)
+{
+    node_set others = cluster_map_live(map) & ~node_bit(id);
+    bool is_last_follower = set->primary != NODE_NONE && node_set_has(set->in_sync, id) &&
+                            (set->in_sync & others) == node_bit(set->primary);
+    return is_last_follower && keyspace->min_in_sync < 2 && (set->joining & others) != 0;
+}
+
+// A primary that is the only copy cannot be replaced if it turns out to be at fault. Its learner is
+// the only other member that can show this in time.
+static bool needs_learner(const struct stuck_reports *reports, const struct health *health,
+                          const struct cluster_map *map, node_set reporters, node_id id)
+{
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
+            const struct replica_set *set = &map->keyspaces[i].sets[j];
+            if (leaves_primary_alone(map, &map->keyspaces[i].keyspace, set, id) &&
+                node_set_has(reporters, set->primary) &&
+                !is_at_fault(reports, health, map, set->primary, id))
+                return true;
+        }
+    }
+    return false;
+}
+
 struct stuck_verdict stuck_reports_choose(struct stuck_reports *reports,
                                           const node_set stuck_by[NODES_MAX + 1],
                                           const struct health *health,
@@ -126,6 +156,13 @@ struct stuck_verdict stuck_reports_choose(struct stuck_reports *reports,
             may_choose(UNFIT_CANNOT_REPLICATE, map, id))
             return (struct stuck_verdict){node_bit(id), DOWN_CANNOT_REPLICATE};
     node_id chosen = reporters != 0 ? most_reported(stuck_by, map) : NODE_NONE;
+    if (chosen == NODE_NONE || !needs_learner(reports, health, map, stuck_by[chosen], chosen))
+        reports->postponed_us = 0;
+    else if (reports->postponed_us == 0)
+        reports->postponed_us = now_us;
+    if (reports->postponed_us != 0 &&
+        now_us < reports->postponed_us + cluster_map_paced_us(map, LEARNER_WAIT_US))
+        chosen = NODE_NONE;
     node_set stuck = with_same_reporters(stuck_by, map, chosen);
     CHECK((stuck & ~cluster_map_live(map)) == 0);
     return (struct stuck_verdict){stuck, DOWN_STUCK};

@@ -88,6 +88,37 @@ TEST_WITH(test_stuck_reports__the_only_in_sync_replica_is_not_replaced, begin, e
     assert_int_equal(report(node_bit(2) | node_bit(3)).nodes, node_bit(3));
 }
 
+static void let_node_3_catch_up(void)
+{
+    map.keyspaces[0].keyspace.min_in_sync = 1;
+    map.keyspaces[0].sets[0].in_sync = node_bit(PRIMARY) | node_bit(2);
+    map.keyspaces[0].sets[0].joining = node_bit(3);
+}
+
+TEST_WITH(test_stuck_reports__a_learner_can_save_the_last_follower, begin, end)
+{
+    let_node_3_catch_up();
+    assert_int_equal(report(node_bit(2)).nodes, 0);
+    now_us += 2 * SECOND_US;
+    assert_int_equal(report(node_bit(2)).nodes, 0);
+    assert_int_equal(report(node_bit(2) | node_bit(3)).nodes, node_bit(PRIMARY));
+}
+
+TEST_WITH(test_stuck_reports__the_wait_for_a_learner_is_bounded, begin, end)
+{
+    let_node_3_catch_up();
+    assert_int_equal(report(node_bit(2)).nodes, 0);
+    now_us += 3 * SECOND_US;
+    assert_int_equal(report(node_bit(2)).nodes, node_bit(2));
+}
+
+TEST_WITH(test_stuck_reports__no_learner_is_awaited_if_the_follower_stays_in_sync, begin, end)
+{
+    let_node_3_catch_up();
+    map.keyspaces[0].keyspace.min_in_sync = 2;
+    assert_int_equal(report(node_bit(2)).nodes, node_bit(2));
+}
+
 TEST_WITH(test_stuck_reports__a_minority_is_marked_as_down_together, begin, end)
 {
     struct replica_set set = fixture_settled(fixture_nodes(5));
