@@ -209,17 +209,15 @@ static void warn_of_single_copies(struct session *session)
 {
     struct keyspace_list list;
     keyspace_list_init(&list);
-    bool is_listed = keyspace_list_fetch(&list, &session->client, &(struct errmsg){0}) == ERR_OK;
-    for (size_t i = 0; is_listed && i < list.count; i++) {
-        const struct keyspace_entry *entry = &list.entries[i];
-        bool could_require_two = entry->has_auto_minimum && entry->copies.wanted > 1;
-        if (strcmp(entry->name, session->words[0]) == 0 && could_require_two &&
-            entry->min_in_sync == 1)
-            fprintf(stderr,
-                    "brusio: after failures, a write can be acknowledged on one copy; "
-                    "to require two, run 'brusio keyspaces change %s --min-in-sync 2'\n",
-                    entry->name);
-    }
+    const struct keyspace_entry *entry = NULL;
+    if (keyspace_list_fetch(&list, &session->client, &(struct errmsg){0}) == ERR_OK)
+        entry = keyspace_list_find(&list, session->words[0]);
+    bool could_require_two = entry != NULL && entry->has_auto_minimum && entry->copies.wanted > 1;
+    if (could_require_two && entry->min_in_sync == 1)
+        fprintf(stderr,
+                "brusio: after failures, a write can be acknowledged on one copy; "
+                "to require two, run 'brusio keyspaces change %s --min-in-sync 2'\n",
+                entry->name);
     keyspace_list_release(&list);
 }
 
