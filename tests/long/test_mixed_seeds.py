@@ -40,6 +40,9 @@ class Seeds(Mixed):
     def test_a_primary_with_a_wrong_mtu_does_not_become_the_only_copy(self) -> None:
         self.assert_pass("298241124")
 
+    def test_a_change_is_not_starved_by_the_promotions_of_a_distant_voter(self) -> None:
+        self.assert_pass("298241282")
+
     def test_a_quorum_resumes_without_a_suspect_in_a_drill(self) -> None:
         self.assert_pass("9100882")
 

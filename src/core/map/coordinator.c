@@ -559,6 +559,20 @@ static bool may_reach_quorum(const struct coordinator *coordinator,
            !RULE(HEAR_QUORUM);
 }
 
+// Returns how long after a map the coordinator waits for the members to repeat their requests. On
+// slow disks, it pays to wait for all of them.
+static uint64_t gather_time_us(const struct coordinator *coordinator,
+                               const struct agreement *agreement)
+{
+    const struct round_timer *rounds = &agreement->rounds;
+    uint64_t gather_us = rounds->sync_us / GATHER_SHARE;
+    // A learner can request a promotion in every epoch. If the learner is this node, a distant
+    // member's request would always arrive after the proposal. A failover does not wait.
+    if (coordinator->wants.promote_count > 0 && coordinator->due.down == 0)
+        gather_us += rounds->trip_us + rounds->trip_us / GATHER_SHARE;
+    return gather_us;
+}
+
 void coordinator_tick(struct coordinator *coordinator, struct agreement *agreement,
                       struct effects *effects)
 {
@@ -582,8 +596,7 @@ void coordinator_tick(struct coordinator *coordinator, struct agreement *agreeme
             effects_wake(effects, stand_in_us);
         return;
     }
-    // Members repeat their requests after each map. On slow disks, it pays to wait for all of them.
-    uint64_t gather_us = agreement->rounds.sync_us / GATHER_SHARE;
+    uint64_t gather_us = gather_time_us(coordinator, agreement);
     if (gather_us >= GATHER_US_MIN && effects->now_us < coordinator->map_us + gather_us) {
         effects_wake(effects, coordinator->map_us + gather_us);
         return;

@@ -20,6 +20,7 @@ enum {
     FOUND_KEPT_US = 2 * 1000 * 1000, // who is found by a beacon has so long to answer
     TELL_INTERVAL_US = 50 * 1000,
     VOTER_TRIED_US = 200 * 1000,
+    VOTER_TRIED_TRIPS = 4,
     CANDIDATE_AGE_MAX_US = 2 * 1000 * 1000,
     HELP_INTERVAL_US = 50 * 1000,
     ASTRAY_US = 5 * 1000 * 1000,
@@ -303,6 +304,18 @@ static void add_own_wants(struct membership *membership, uint64_t now_us)
     wants->bump |= released_for_long(membership, now_us);
 }
 
+// Returns for how long a member sends its requests to one voter. The voter's ballot needs a few
+// round trips to reach the next voter, which would otherwise compete with it, and could win every
+// epoch with a map that fulfills only its own requests.
+static uint64_t voter_tried_us(const struct membership *membership)
+{
+    const struct agreement *agreement = membership->agreement;
+    uint64_t trips_us = VOTER_TRIED_TRIPS * agreement->rounds.trip_us;
+    uint64_t least_us = paced(membership, VOTER_TRIED_US);
+    uint64_t most_us = agreement->map.lease_ms * UINT64_C(1000);
+    return trips_us < least_us ? least_us : trips_us < most_us ? trips_us : most_us;
+}
+
 void membership_tell(struct membership *membership, struct effects *effects,
                      struct coordinator *coordinator)
 {
@@ -318,7 +331,7 @@ void membership_tell(struct membership *membership, struct effects *effects,
     struct buf bytes;
     buf_init(&bytes, MESSAGE_BYTES_MAX);
     wants_encode(&bytes, &membership->outgoing);
-    unsigned before = (unsigned)(membership->tried_us / paced(membership, VOTER_TRIED_US));
+    unsigned before = (unsigned)(membership->tried_us / voter_tried_us(membership));
     node_id to = coordinator_rank(map, before);
     membership->tried_us += gap_us < TELL_INTERVAL_US ? gap_us : TELL_INTERVAL_US;
     struct message message = {.kind = MESSAGE_WANTS, .wants = {.wants = buf_slice(&bytes)}};
