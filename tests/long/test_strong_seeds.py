@@ -41,6 +41,10 @@ class OrdinaryOperation(Strong):
     def test_a_disk_is_lost_during_a_shrink_in_a_cluster_with_an_older_member(self):
         self.run_all(seeds.FAST, 11, 16, "--only", "disk-lost-in-a-loop", "--with", "upgrade")
 
+    def test_changes_of_the_map_with_the_slowest_supported_disks_and_links(self):
+        self.run_all(seeds.FAST, 700025, 700035, "--with", "fsync-us=450000,round-trip-us=290000,keyspaces",
+                     "--without", "idle-hours")
+
     def test_an_old_copy_of_a_node_is_put_back(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "old-copy")
 

@@ -24,6 +24,29 @@ TEST(test_router__tells_since_when_it_is_cut_off)
     node_bench_free(bench);
 }
 
+// The voters grant no lease between accepting and learning this map. Their lost answers stand for
+// slow disks.
+TEST(test_router__is_not_cut_off_by_a_change_over_long_links)
+{
+    struct node_bench *bench = node_bench_new(3);
+    bench->delay_us = 145 * BENCH_MS;
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    const struct change change = {
+        .kind = CHANGE_KEYSPACE_CREATE, .name = "jobs", .replication_factor = 1, .min_in_sync = 1};
+    uint64_t creation =
+        node_bench_ask(bench, 1, &(struct request){.kind = REQUEST_CHANGE, .change = &change});
+    bool has_lapsed = false;
+    for (unsigned ms = 0; ms < 4000; ms += 50) {
+        bench->lost_kind = ms < 1600 ? MESSAGE_ACCEPTED : MESSAGE_KIND_COUNT;
+        node_bench_run(bench, 50 * BENCH_MS);
+        has_lapsed |= !node_bench_status(bench, 2).lease_held;
+        assert_int_equal(node_bench_status(bench, 2).cut_off_us, 0);
+    }
+    assert_true(has_lapsed);
+    assert_int_equal(node_bench_error(bench, creation), ERR_OK);
+    node_bench_free(bench);
+}
+
 // It is refused at once, also if the map that the node still has holds it, and does not come true
 // when all are together again.
 TEST(test_router__refuses_changes_while_it_is_cut_off)

@@ -11,6 +11,7 @@ enum {
     UNAVAILABLE_AFTER_US = 40 * 1000,
     CUT_OFF_AFTER_US = 100 * 1000,
     LEASELESS_AGE_MAX_US = 500 * 1000,
+    MAP_CHANGE_TRIPS = 6, // from the request for releases to the first lease of the next epoch
     CRASHES_MAX = 2
 };
 
@@ -38,13 +39,21 @@ void router_look_at_time(struct router *router, uint64_t now_us)
         router->leased_us = held_us > 0 ? held_us : now_us;
 }
 
+// Returns for how long an ordinary change of the map can leave this node without a lease.
+static uint64_t leaseless_max_us(const struct router *router)
+{
+    const struct agreement *agreement = router->agreement;
+    uint64_t local_us = cluster_map_paced_us(&agreement->map, LEASELESS_AGE_MAX_US);
+    uint64_t lease_us = agreement->map.lease_ms * UINT64_C(1000);
+    // A round trip that took longer than a lease included a pause.
+    uint64_t trip_us = agreement->rounds.trip_us < lease_us ? agreement->rounds.trip_us : lease_us;
+    return router->hears_voters ? local_us + MAP_CHANGE_TRIPS * trip_us : local_us;
+}
+
 uint64_t router_cut_off_us(const struct router *router)
 {
-    // Without a lease for so long, this node does not just see voters change.
     uint64_t leaseless_us = router->now_us - router->leased_us;
-    return leaseless_us >= cluster_map_paced_us(&router->agreement->map, LEASELESS_AGE_MAX_US)
-               ? leaseless_us
-               : 0;
+    return leaseless_us >= leaseless_max_us(router) ? leaseless_us : 0;
 }
 
 // An answer to another node says what that one knows too.
