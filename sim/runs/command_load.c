@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/node/routing/router.h"
+#include "sim/cluster/environment.h"
 #include "sim/workloads/bursts.h"
 #include "sim/runs/command_call.h"
 #include "sim/workloads/redis_client.h"
@@ -260,7 +261,9 @@ static bool await_success(struct command_load *load, const struct final_reply *r
     while (!reply->has_arrived)
         CHECK(timeline_step(load->cluster->timeline));
     if (!reply->has_succeeded)
-        timeline_run_until(load->cluster->timeline, command_now_us(load) + COMMAND_FINAL_PAUSE_US);
+        timeline_run_until(load->cluster->timeline,
+                           command_now_us(load) +
+                               environment_scaled_us(load->cluster, COMMAND_FINAL_PAUSE_US));
     return reply->has_succeeded;
 }
 

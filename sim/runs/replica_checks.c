@@ -210,8 +210,9 @@ void replica_checks_scrub(struct cluster_sim *cluster)
     // A primary compares one follower of one keyspace at a time, and a new map repeats a round.
     uint64_t comparing_us =
         (uint64_t)2 * cluster->keyspace_count * cluster->node_count * cluster->round_trip_us;
-    size_t attempts_max =
-        count_ranges(cluster) + comparing_us / PAUSE_US + (size_t)3 * ATTEMPTS_MAX;
+    size_t attempts_per_range = 1 + 2 * cluster->round_trip_us / PAUSE_US;
+    size_t attempts_max = count_ranges(cluster) * attempts_per_range + comparing_us / PAUSE_US +
+                          (size_t)3 * ATTEMPTS_MAX;
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (cluster->nodes[i].host != NULL && host_scrub(cluster->nodes[i].host) == ERR_OK)
             node = &cluster->nodes[i];
@@ -219,9 +220,9 @@ void replica_checks_scrub(struct cluster_sim *cluster)
     for (size_t attempt = 0; node != NULL && attempt < attempts_max; attempt++) {
         timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + PAUSE_US);
         node = find_scrubbing(cluster);
-        // Each promotion takes a map, which repeats a round of comparisons.
+        // Each promotion takes a map, which restarts the comparisons.
         if (replica_checks_has_promoted(cluster, &fewest_awaited))
-            attempts_max++;
+            attempt = 0;
     }
     if (node != NULL)
         cluster_sim_violation(cluster, "the scrub or a repair of node %u does not end",

@@ -1,6 +1,7 @@
 #include "sim/runs/transaction_load.h"
 
 #include "base/check.h"
+#include "sim/cluster/environment.h"
 #include "sim/workloads/bursts.h"
 #include "sim/runs/transaction_call.h"
 
@@ -370,7 +371,8 @@ static bool await_txn_success(struct transaction_load *load, const enum final_st
     while (*state == FINAL_WAITING)
         CHECK(timeline_step(load->cluster->timeline));
     if (*state == FINAL_FAILED)
-        timeline_run_until(load->cluster->timeline, txn_now_us(load) + FINAL_PAUSE_US);
+        timeline_run_until(load->cluster->timeline,
+                           txn_now_us(load) + environment_scaled_us(load->cluster, FINAL_PAUSE_US));
     return *state == FINAL_SUCCEEDED;
 }
 
