@@ -306,6 +306,22 @@ TEST_WITH(test_proposer__gives_way_and_comes_back_higher, lone_voter_open, lone_
     assert_true(voter->last.prepare.counter > 12);
 }
 
+// After a crash of all voters, each one has the exit notices of the others until a map is decided.
+TEST_WITH(test_proposer__yields_to_the_successor_of_an_exited_process, lone_voter_open,
+          lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    voter->agreement.grants.exited = node_bit(2);
+    lone_voter_tell(
+        voter, 2,
+        (struct message){.kind = MESSAGE_PREPARE, .prepare = {5, FIXTURE_STORE_ID(2), 1}});
+    assert_true(agreement_can_propose(&voter->agreement, LONE_START_US));
+    lone_voter_tell_as(
+        voter, 2, 2,
+        (struct message){.kind = MESSAGE_PREPARE, .prepare = {6, FIXTURE_STORE_ID(2), 2}});
+    assert_false(agreement_can_propose(&voter->agreement, LONE_START_US));
+}
+
 // A late reply to the rollback check can take the vote away from a node that is proposing (rule
 // 33).
 TEST_WITH(test_proposer__stops_when_the_node_must_abstain, lone_voter_open, lone_voter_close)
