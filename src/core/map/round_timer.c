@@ -13,6 +13,12 @@ uint64_t round_timer_phase_us(const struct round_timer *timer)
     return own_us > timer->preempted_us ? own_us : timer->preempted_us;
 }
 
+uint64_t round_timer_trip_us(const struct round_timer *timer, const struct cluster_map *map)
+{
+    uint64_t lease_us = UINT64_C(1000) * map->lease_ms;
+    return timer->trip_us < lease_us ? timer->trip_us : lease_us;
+}
+
 void round_timer_begin_instance(struct round_timer *timer)
 {
     *timer = (struct round_timer){.sync_us = timer->sync_us, .trip_us = timer->trip_us};

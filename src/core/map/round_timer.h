@@ -21,6 +21,10 @@ struct round_timer {
 
 uint64_t round_timer_phase_us(const struct round_timer *timer);
 
+// Returns the round trip to a quorum of voters, but at most a lease period, because a longer
+// measurement included a pause.
+uint64_t round_timer_trip_us(const struct round_timer *timer, const struct cluster_map *map);
+
 void round_timer_begin_instance(struct round_timer *timer);
 
 // Records that another proposer has begun a phase, or that this node has answered one.

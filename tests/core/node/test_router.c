@@ -261,3 +261,15 @@ TEST(test_router__says_whom_it_waits_for)
     assert_true(bench->replies[read - 1].awaited != 0);
     node_bench_free(bench);
 }
+
+// A node in a drill has no copy. Each answer needs longer than the usual interval between tries.
+TEST(test_router__a_forwarded_read_outlasts_a_long_round_trip)
+{
+    struct node_bench *bench = node_bench_new(3);
+    put_ok(bench, 1, "a", "1");
+    assert_int_equal(node_bench_await(bench, node_bench_change(bench, 1, CHANGE_FAIL, 3)), ERR_OK);
+    bench->delay_us = 175 * BENCH_MS;
+    node_bench_run(bench, 3 * BENCH_SECOND);
+    assert_true(holds(bench, 3, "a", "1"));
+    node_bench_free(bench);
+}

@@ -11,6 +11,7 @@ enum {
     UNAVAILABLE_AFTER_US = 40 * 1000,
     CUT_OFF_AFTER_US = 100 * 1000,
     LEASELESS_AGE_MAX_US = 500 * 1000,
+    ANSWER_TRIPS = 2,
     MAP_CHANGE_TRIPS = 6, // from the request for releases to the first lease of the next epoch
     CRASHES_MAX = 2
 };
@@ -44,9 +45,7 @@ static uint64_t leaseless_max_us(const struct router *router)
 {
     const struct agreement *agreement = router->agreement;
     uint64_t local_us = cluster_map_paced_us(&agreement->map, LEASELESS_AGE_MAX_US);
-    uint64_t lease_us = agreement->map.lease_ms * UINT64_C(1000);
-    // A round trip that took longer than a lease included a pause.
-    uint64_t trip_us = agreement->rounds.trip_us < lease_us ? agreement->rounds.trip_us : lease_us;
+    uint64_t trip_us = round_timer_trip_us(&agreement->rounds, &agreement->map);
     return router->hears_voters ? local_us + MAP_CHANGE_TRIPS * trip_us : local_us;
 }
 
@@ -148,6 +147,11 @@ static void forward(struct router *router, struct effects *effects, struct relay
     // After a large write its primary is asked, which has to be before this node gives up.
     if (!request_is_write(&relay->request) || !relay_is_large(relay))
         again_us = cluster_map_paced_us(&router->agreement->map, again_us);
+    // A new try discards the answer to this one, so that answer needs time to arrive.
+    uint64_t trips_us =
+        ANSWER_TRIPS * round_timer_trip_us(&router->agreement->rounds, &router->agreement->map);
+    if (!request_is_write(&relay->request) && again_us < trips_us)
+        again_us = trips_us;
     // With long leases too, the primary must be able to confirm a write before its deadline.
     if (relay->request.identity.number != 0 && again_us > WRITE_AGAIN_US)
         again_us = WRITE_AGAIN_US;
