@@ -43,6 +43,9 @@ class Devices(seeds.SeedsTest):
         for stage in ("noticed", "downloading", "moving", "uploading", "waiting", "resuming", "finished"):
             self.assertTrue(f"restart in stage {stage}" in trace, stage)
 
+    def test_a_lost_sale_is_reported_although_the_seat_has_been_sold_again(self) -> None:
+        self.run_all(seeds.FAST, 898128207, 898128207)
+
     @seeds.needs_mutants
     def test_each_disabled_rule_is_detected(self) -> None:
         for rule in ("device-tentative", "device-version", "device-context", "device-parent", "device-clock",

@@ -90,6 +90,30 @@ static bool add_put(void *context, const struct space_version *version)
     return false;
 }
 
+// A device can download a new final value from a rolled-back member before it notices the rollback.
+// Reads then return that value, but it has not superseded the lost one at `dot`.
+static enum err add_concurrent_final(struct decisions_comparison *comparison, struct slice key,
+                                     struct dot dot)
+{
+    struct space *former = &comparison->former;
+    for (uint32_t i = 0; i < former->versions.count; i++) {
+        const struct version *version = &former->versions.list[i];
+        struct operation stored;
+        enum operation_form form;
+        if (!dot_equal(version->header.dot, dot) || !version_is_live(version))
+            continue;
+        enum err error = space_find(former, dot, sha256_head(&version->id), &stored, &form);
+        if (error != ERR_OK || form != OPERATION_PUT)
+            return error;
+        struct lost_decision put = lost_decision_of(&stored);
+        put.write.key = key;
+        put.is_settled = is_settled(comparison, put.write, true);
+        add(comparison, &put);
+        return add_missing_outcome(comparison, put);
+    }
+    return ERR_OK;
+}
+
 static enum err examine_final(struct decisions_comparison *comparison, struct slice key,
                               struct dot dot)
 {
@@ -101,6 +125,8 @@ static enum err examine_final(struct decisions_comparison *comparison, struct sl
     // Only the header of the key's last value has arrived.
     comparison->has_gaps |= final == NULL && !versions_cover(&former->versions, dot) &&
                             !knowledge_has(&former->known, dot);
+    if (final != NULL && knowledge_has(&comparison->current->known, final->header.dot))
+        return add_concurrent_final(comparison, key, dot);
     if (final == NULL || !dot_equal(final->header.dot, dot))
         return ERR_OK;
     comparison->put = lost_decision_of(&final->header);
