@@ -46,6 +46,9 @@ class Devices(seeds.SeedsTest):
     def test_a_lost_sale_is_reported_although_the_seat_has_been_sold_again(self) -> None:
         self.run_all(seeds.FAST, 898128207, 898128207)
 
+    def test_a_sold_seat_stays_sold_while_its_later_sales_are_hidden_or_skipped(self) -> None:
+        self.run_all(seeds.FAST, 278685756, 278685756)
+
     @seeds.needs_mutants
     def test_each_disabled_rule_is_detected(self) -> None:
         for rule in ("device-tentative", "device-version", "device-context", "device-parent", "device-clock",

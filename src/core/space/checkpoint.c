@@ -131,18 +131,45 @@ static bool is_visible_write(const struct space *space, const struct version *ve
     return version->header.role != OPERATION_PLAIN && !is_hidden(space, version);
 }
 
-// Returns whether the store has the version's value, and only hidden decisions supersede it.
-static bool is_retained(const struct space *space, const struct versions *versions,
-                        const struct version *version)
+static bool has_stored_value(const struct version *version)
+{
+    return !version->is_new && state_has_value(version->was);
+}
+
+// Returns whether a final value has arrived only as a header, because hidden decisions supersede
+// it. It can never be read, so the final value before it has to stay.
+static bool is_skipped_final(const struct space *space, const struct versions *versions,
+                             const struct version *version)
 {
     bool is_superseded = false;
-    if (!checkpoint_is_awaited(space) || version_is_live(version) || version->is_new ||
-        !state_has_value(version->was) || !is_visible_write(space, version))
+    if (version->header.role != OPERATION_FINAL || version_is_live(version) ||
+        has_stored_value(version))
         return false;
     for (uint32_t i = 0; i < versions->count; i++) {
         if (!operation_covers(&versions->list[i].header, version->header.dot))
             continue;
         if (!is_hidden(space, &versions->list[i]))
+            return false;
+        is_superseded = true;
+    }
+    return is_superseded;
+}
+
+// Returns whether the store has the version's value, and only hidden decisions supersede it.
+static bool is_retained(const struct space *space, const struct versions *versions,
+                        const struct version *version)
+{
+    bool is_superseded = false;
+    if (!checkpoint_is_awaited(space) || version_is_live(version) || !has_stored_value(version) ||
+        !is_visible_write(space, version))
+        return false;
+    for (uint32_t i = 0; i < versions->count; i++) {
+        const struct version *later = &versions->list[i];
+        if (!operation_covers(&later->header, version->header.dot))
+            continue;
+        bool is_skipped =
+            version->header.role == OPERATION_FINAL && is_skipped_final(space, versions, later);
+        if (!is_hidden(space, later) && !is_skipped)
             return false;
         is_superseded = true;
     }
