@@ -204,6 +204,17 @@ bool replica_checks_has_promoted(const struct cluster_sim *cluster, uint64_t *fe
     return true;
 }
 
+static uint64_t count_scrubbed_bytes(const struct cluster_sim *cluster)
+{
+    uint64_t bytes = 0;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct host *host = cluster->nodes[i].host;
+        const struct strong *strong = host != NULL ? host_strong(host) : NULL;
+        bytes += strong != NULL ? strong->storage.integrity.scrubbed_bytes : 0;
+    }
+    return bytes;
+}
+
 void replica_checks_scrub(struct cluster_sim *cluster)
 {
     const struct sim_node *node = NULL;
@@ -217,9 +228,16 @@ void replica_checks_scrub(struct cluster_sim *cluster)
         if (cluster->nodes[i].host != NULL && host_scrub(cluster->nodes[i].host) == ERR_OK)
             node = &cluster->nodes[i];
     uint64_t fewest_awaited = UINT64_MAX;
+    // With a tiny memory account, reading the digests of many keyspaces takes a minute.
+    size_t reading_attempts = attempts_max;
     for (size_t attempt = 0; node != NULL && attempt < attempts_max; attempt++) {
+        uint64_t scrubbed_bytes = count_scrubbed_bytes(cluster);
         timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + PAUSE_US);
         node = find_scrubbing(cluster);
+        if (count_scrubbed_bytes(cluster) > scrubbed_bytes && reading_attempts > 0) {
+            reading_attempts--;
+            attempts_max++;
+        }
         // Each promotion takes a map, which restarts the comparisons.
         if (replica_checks_has_promoted(cluster, &fewest_awaited))
             attempt = 0;
