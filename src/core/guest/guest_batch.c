@@ -66,7 +66,9 @@ static bool add_operation(void *context, const struct operation *operation,
     walk->last_version = operation->version;
     if (walk->operations_left > 0)
         walk->operations_left--;
-    if (form != OPERATION_BARE || walk->sends_bare)
+    // The header of a replaced final value would make its key look free until the replacement
+    // arrives. If only that header supersedes the device's value, the repair removes it (rule R26).
+    if (form != OPERATION_BARE || (walk->sends_bare && operation->role != OPERATION_FINAL))
         operation_encode(walk->out, operation, form);
     return true;
 }
