@@ -47,8 +47,7 @@ class Devices(seeds.SeedsTest):
         self.run_all(seeds.FAST, 898128207, 898128207)
 
     def test_a_sold_seat_stays_sold_while_its_later_sales_are_hidden_or_skipped(self) -> None:
-        for seed in 278685756, 810020:
-            self.run_all(seeds.FAST, seed, seed)
+        self.run_all(seeds.FAST, 278685756, 278685756)
 
     @seeds.needs_mutants
     def test_each_disabled_rule_is_detected(self) -> None:

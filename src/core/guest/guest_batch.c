@@ -66,9 +66,7 @@ static bool add_operation(void *context, const struct operation *operation,
     walk->last_version = operation->version;
     if (walk->operations_left > 0)
         walk->operations_left--;
-    // The header of a replaced final value would make its key look free until the replacement
-    // arrives. If only that header supersedes the device's value, the repair removes it (rule R26).
-    if (form != OPERATION_BARE || (walk->sends_bare && operation->role != OPERATION_FINAL))
+    if (form != OPERATION_BARE || walk->sends_bare)
         operation_encode(walk->out, operation, form);
     return true;
 }
