@@ -131,36 +131,41 @@ static bool is_visible_write(const struct space *space, const struct version *ve
     return version->header.role != OPERATION_PLAIN && !is_hidden(space, version);
 }
 
-static bool has_stored_value(const struct version *version)
+// A flagged decision is visible only together with its checkpoint, so its successor has arrived.
+static bool is_header_only(const struct version *version)
 {
-    return !version->is_new && state_has_value(version->was);
+    return version->header.role == OPERATION_FINAL && !version->header.awaits_checkpoint &&
+           version->state == VERSION_BARE && !version_has_stored_value(version);
 }
 
-// Returns whether a final value has arrived only as a header, because hidden decisions supersede
-// it. It can never be read, so the final value before it has to stay.
+// Returns whether only the header of a final value has arrived, and reads cannot show its successor
+// yet. The successor is hidden, or arrives before the session ends and adds the header's dot to K.
 static bool is_skipped_final(const struct space *space, const struct versions *versions,
                              const struct version *version)
 {
-    bool is_superseded = false;
-    if (version->header.role != OPERATION_FINAL || version_is_live(version) ||
-        has_stored_value(version))
+    if (!is_header_only(version))
         return false;
+    bool awaits_successor = !knowledge_has(&space->known, version->header.dot);
     for (uint32_t i = 0; i < versions->count; i++) {
-        if (!operation_covers(&versions->list[i].header, version->header.dot))
+        const struct version *later = &versions->list[i];
+        if (later->header.role == OPERATION_TENTATIVE ||
+            later->header.counter <= version->header.counter)
             continue;
-        if (!is_hidden(space, &versions->list[i]))
+        if (is_hidden(space, later))
+            awaits_successor |= operation_covers(&later->header, version->header.dot);
+        else if (!is_header_only(later))
             return false;
-        is_superseded = true;
     }
-    return is_superseded;
+    return awaits_successor;
 }
 
-// Returns whether the store has the version's value, and only hidden decisions supersede it.
+// Returns whether the store has the version's value, and only hidden decisions or skipped final
+// values supersede it.
 static bool is_retained(const struct space *space, const struct versions *versions,
                         const struct version *version)
 {
     bool is_superseded = false;
-    if (!checkpoint_is_awaited(space) || version_is_live(version) || !has_stored_value(version) ||
+    if (version_is_live(version) || !version_has_stored_value(version) ||
         !is_visible_write(space, version))
         return false;
     for (uint32_t i = 0; i < versions->count; i++) {
@@ -205,11 +210,13 @@ enum err checkpoint_load_visible(struct space *space, struct slice key, struct v
 {
     enum err error = space_load(space, key, out);
     uint32_t count = 0;
-    if (error != ERR_OK || !checkpoint_is_awaited(space))
+    if (error != ERR_OK)
         return error;
     for (uint32_t i = 0; i < out->count; i++)
         if (is_retained(space, out, &out->list[i]))
             out->list[i].state = VERSION_LIVE;
+    if (!checkpoint_is_awaited(space))
+        return ERR_OK;
     for (uint32_t i = 0; i < out->count; i++)
         if (!is_hidden(space, &out->list[i]))
             out->list[count++] = out->list[i];

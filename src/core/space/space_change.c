@@ -82,9 +82,8 @@ static void put_version(struct space *space, struct effects *effects, struct ver
                         const struct operation *arrived)
 {
     struct space_key name;
-    bool had_value = !version->is_new && state_has_value(version->was);
     buf_clear(&space->scratch);
-    if (had_value && state_has_value(version->state)) {
+    if (version_has_stored_value(version) && state_has_value(version->state)) {
         if (!encode_with_stored_value(space, version) ||
             (version->state == VERSION_KEPT && !can_retain(space, arrived))) {
             checkpoint_note_loss(space, version);

@@ -22,7 +22,7 @@ static void append_labels(struct space *space, const struct version *version,
     struct space_labels labels = {.count = 0};
     struct slice value = slice_of(NULL, 0);
     struct slice key = version->header.key;
-    if (!version->is_new && state_has_value(version->was)) {
+    if (version_has_stored_value(version)) {
         struct space_key name;
         struct slice bytes;
         struct stored stored;

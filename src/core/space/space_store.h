@@ -102,6 +102,12 @@ static inline bool state_has_value(enum version_state state)
     return state == VERSION_LIVE || state == VERSION_KEPT;
 }
 
+// Describes the store, and ignores changes to the loaded version that are not written yet.
+static inline bool version_has_stored_value(const struct version *version)
+{
+    return !version->is_new && state_has_value(version->was);
+}
+
 void stored_encode(struct buf *out, const struct operation *operation, enum version_state state);
 // Slices borrow from `bytes`. ERR_CORRUPT.
 WARN_UNUSED enum err stored_decode(struct slice bytes, uint64_t space, struct stored *out);

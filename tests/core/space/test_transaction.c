@@ -232,6 +232,48 @@ TEST_WITH(test_transaction__reads_fail_while_a_needed_value_is_gone, set_up, tea
     assert_row(*state, VAN, "-A--", "-A--");
 }
 
+// Sends only the headers of the new final values, as a session does once they are superseded.
+static void send_final_headers(struct space_bench *bench)
+{
+    struct space *van = bench_space(bench, VAN);
+    struct bench_parcels parcels = {0};
+    bench_pack(bench, PRIMARY, &van->known, &parcels);
+    for (uint32_t i = 0; i < parcels.count; i++) {
+        struct cursor in = cursor_of(buf_slice(&parcels.list[i].bytes));
+        struct operation operation;
+        enum operation_form form;
+        operation_decode(&in, van->id, &operation, &form);
+        operation.value = slice_of(NULL, 0);
+        if (operation.role == OPERATION_FINAL)
+            assert_int_equal(
+                bench_apply(bench, VAN, &operation, OPERATION_BARE, SPACE_FROM_SESSION),
+                SPACE_STORED);
+    }
+    bench_parcels_release(&parcels);
+}
+
+TEST(test_transaction__a_header_without_its_value_frees_no_seat)
+{
+    static const char *const last_writes[][2] = {{"D", "D---"}, {"-", "----"}, {"-D", "-D--"}};
+    for (size_t i = 0; i < sizeof last_writes / sizeof *last_writes; i++) {
+        struct space_bench *bench = new_bench();
+        book_everywhere(bench, "A");
+        for (const char *holder = "BC"; *holder != '\0'; holder++) {
+            commit(bench, PRIMARY, (const char[]){*holder, '\0'});
+            bench_decide(bench, PRIMARY);
+            send_final_headers(bench);
+            bench_restart(bench, VAN);
+            assert_row(bench, VAN, "A---", "A---");
+        }
+        commit(bench, PRIMARY, last_writes[i][0]);
+        bench_decide(bench, PRIMARY);
+        bench_send(bench, PRIMARY, VAN);
+        assert_row(bench, VAN, last_writes[i][1], last_writes[i][1]);
+        bench_check(bench, VAN);
+        bench_free(bench);
+    }
+}
+
 // --- forgotten outcomes
 
 static void pass_time(struct space_bench *bench, uint64_t ms)
