@@ -52,6 +52,9 @@ class FirstWins(Epidemic):
     def test_long_sessions_omit_what_has_arrived_from_elsewhere(self) -> None:
         self.assert_pass("7001118")
 
+    def test_a_late_record_of_a_former_primary_leaves_no_write_unconfirmed(self) -> None:
+        self.assert_pass("900737")
+
     @seeds.needs_mutants
     def test_a_write_that_has_not_seen_the_final_value(self) -> None:
         self.caught("final-base")

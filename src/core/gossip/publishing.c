@@ -248,6 +248,10 @@ static void make(struct gossip *gossip, struct effects *effects, struct replica 
     if (!replica->space.setting.is_signed)
         moment.baseline_origins = replica->setting.baseline_origins;
     replica->durable_awaited = false;
+    // Only the record with the highest number spreads, and a former primary's can lack what this
+    // primary has confirmed.
+    if (stamp_compare(replica->stability_number, replica->maker->newest.number) > 0)
+        replica->maker->changed = true;
     if (stability_make(replica->maker, &replica->space, &replica->durable, &moment, &record) !=
         ERR_OK)
         return;
