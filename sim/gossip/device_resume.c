@@ -44,7 +44,7 @@ enum device_recovery_stage device_resume_stage(const struct guest_machine *devic
 {
     const struct list *formers = &device->formers.channels;
     const struct replica *seats = guest_machine_replica(device, DEVICE_SEATS, "");
-    if (seats == NULL || device->has_earlier_formers)
+    if (seats == NULL || device->earlier_count > 0)
         return DEVICE_RECOVERY_NONE;
     if (device->former_data == NULL)
         return guest_host_hub(device->guests)->local.must_start_over ? DEVICE_RECOVERY_NOTICED

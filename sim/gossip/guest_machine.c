@@ -4,6 +4,7 @@
 #include "core/guest/guest_recovery.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define UTC_START_MS UINT64_C(1700000000000)
 
@@ -41,10 +42,10 @@ static bool list_lost_decisions(struct guest_machine *machine)
         if (former->report != GUEST_FORMER_COMPLETE || replica == NULL ||
             !replica->space.setting.is_first_wins)
             continue;
-        struct store store = store_sim_open(machine->former_data, on_data_done, machine);
+        struct store store = store_sim_open(former->store, on_data_done, machine);
         CHECK(guest_decisions_find_lost(&store, former, replica, machine->on_lost_decision,
                                         machine->lost_decision_context) == ERR_OK);
-        store_sim_crash(machine->former_data, 0);
+        store_sim_crash(former->store, 0);
         has_list = true;
     }
     return has_list;
@@ -167,6 +168,9 @@ void guest_machine_release(struct guest_machine *machine)
     clock_sim_free(machine->clock);
     if (machine->former_data != NULL)
         store_sim_free(machine->former_data);
+    for (size_t i = 0; i < machine->earlier_count; i++)
+        store_sim_free(machine->earlier_data[i]);
+    free(machine->earlier_data);
     store_sim_free(machine->data);
     store_sim_free(machine->voter);
 }
@@ -276,12 +280,14 @@ void guest_machine_set_aside(struct guest_machine *guest)
         knowledge_clear(&earlier->seen);
     }
     guest->guest_config.formers = &guest->formers;
-    CHECK(guest_formers_load(&guest->formers, &former, &guest->guest_config, wants_all, NULL) ==
-          ERR_OK);
+    CHECK(guest_formers_load(&guest->formers, &former, &guest->guest_config, wants_all,
+                             guest->data) == ERR_OK);
     store_sim_crash(guest->data, 0);
-    guest->has_earlier_formers = guest->former_data != NULL;
-    if (guest->former_data != NULL)
-        store_sim_free(guest->former_data);
+    if (guest->former_data != NULL) {
+        guest->earlier_data = memory_resize(guest->earlier_data, (guest->earlier_count + 1) *
+                                                                     sizeof(struct store_sim *));
+        guest->earlier_data[guest->earlier_count++] = guest->former_data;
+    }
     guest->former_data = guest->data;
     store_sim_free(guest->voter);
     create_stores(guest);
@@ -303,13 +309,16 @@ static bool lacks_marker(void *formers, uint64_t space)
 void guest_machine_forget_recovery(struct guest_machine *guest)
 {
     struct guest_formers before;
-    CHECK(guest->host == NULL && guest->former_data != NULL && !guest->has_earlier_formers);
+    CHECK(guest->host == NULL && guest->former_data != NULL && guest->earlier_count == 0);
     guest_formers_init(&before);
     while (!list_empty(&guest->formers.channels))
         list_append(&before.channels, list_take_first(&guest->formers.channels));
     struct store former = store_sim_open(guest->former_data, on_data_done, guest);
     CHECK(guest_formers_load(&guest->formers, &former, &guest->guest_config, lacks_marker,
                              &before) == ERR_OK);
+    for (struct list *at = guest->formers.channels.next; at != &guest->formers.channels;
+         at = at->next)
+        LIST_ITEM(at, struct guest_former, link)->store = guest->former_data;
     store_sim_crash(guest->former_data, 0);
     guest_formers_release(&before);
 }

@@ -26,8 +26,9 @@ struct guest_machine {
     bool is_leaving;              // its removal from the cluster is no failure
     struct store_sim *data;
     struct store_sim *voter;
-    struct store_sim *former_data;         // the last one that was set aside, or NULL
-    bool has_earlier_formers;              // `formers` also has replicas of a store before that one
+    struct store_sim *former_data;   // the last one that was set aside, or NULL
+    struct store_sim **earlier_data; // owned; those that were set aside before that one
+    size_t earlier_count;
     lost_decision_visit *on_lost_decision; // stands for the file lost-KEYSPACE.jsonl; may be NULL
     void *lost_decision_context;
     struct clock_sim *clock;

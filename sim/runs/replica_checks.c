@@ -204,15 +204,18 @@ bool replica_checks_has_promoted(const struct cluster_sim *cluster, uint64_t *fe
     return true;
 }
 
-static uint64_t count_scrubbed_bytes(const struct cluster_sim *cluster)
+struct replica_totals replica_checks_totals(const struct cluster_sim *cluster)
 {
-    uint64_t bytes = 0;
+    struct replica_totals totals = {0};
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct host *host = cluster->nodes[i].host;
         const struct strong *strong = host != NULL ? host_strong(host) : NULL;
-        bytes += strong != NULL ? strong->storage.integrity.scrubbed_bytes : 0;
+        if (strong == NULL)
+            continue;
+        totals.fetched_bytes += strong->catch_up.sync_bytes;
+        totals.scrubbed_bytes += strong->storage.integrity.scrubbed_bytes;
     }
-    return bytes;
+    return totals;
 }
 
 void replica_checks_scrub(struct cluster_sim *cluster)
@@ -231,10 +234,11 @@ void replica_checks_scrub(struct cluster_sim *cluster)
     // With a tiny memory account, reading the digests of many keyspaces takes a minute.
     size_t reading_attempts = attempts_max;
     for (size_t attempt = 0; node != NULL && attempt < attempts_max; attempt++) {
-        uint64_t scrubbed_bytes = count_scrubbed_bytes(cluster);
+        uint64_t scrubbed_bytes = replica_checks_totals(cluster).scrubbed_bytes;
         timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + PAUSE_US);
         node = find_scrubbing(cluster);
-        if (count_scrubbed_bytes(cluster) > scrubbed_bytes && reading_attempts > 0) {
+        if (replica_checks_totals(cluster).scrubbed_bytes > scrubbed_bytes &&
+            reading_attempts > 0) {
             reading_attempts--;
             attempts_max++;
         }

@@ -9,6 +9,14 @@
 // cluster gets some time to reach that state. Reports a failure with cluster_sim_violation.
 void replica_checks(struct cluster_sim *cluster);
 
+struct replica_totals {
+    uint64_t fetched_bytes; // by catch-ups
+    uint64_t scrubbed_bytes;
+};
+
+// Adds up the counters of the nodes that are up. A restart resets a node's counters.
+struct replica_totals replica_checks_totals(const struct cluster_sim *cluster);
+
 // Scrubs the stores of all members that are up, and returns when that and the repairs have ended.
 void replica_checks_scrub(struct cluster_sim *cluster);
 

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "sim/cluster/environment.h"
+#include "sim/runs/replica_checks.h"
 
 enum { SCRIPTED_STEP_MS = 20, WAIT_US_MAX = 60 * 1000 * 1000 };
 
@@ -75,12 +76,19 @@ static bool is_in_sync(const struct scripted_run *run)
 
 void scripted_run_repair(struct scripted_run *run)
 {
+    // A catch-up with tiny ranges on a slow disk outlasts a round, but keeps fetching.
+    enum { COPYING_ROUNDS_MAX = 3 };
     struct cluster_sim *cluster = run->cluster;
     for (unsigned i = 0; i < cluster->node_count; i++)
         scripted_run_start(&cluster->nodes[i]);
     scripted_run_wait(run, 1000, 2000);
-    for (unsigned i = 0; i < steps_max(run) && !is_in_sync(run); i++)
-        scripted_run_wait(run, SCRIPTED_STEP_MS, SCRIPTED_STEP_MS);
+    for (unsigned round = 0; round < COPYING_ROUNDS_MAX; round++) {
+        uint64_t fetched_bytes = replica_checks_totals(cluster).fetched_bytes;
+        for (unsigned i = 0; i < steps_max(run) && !is_in_sync(run); i++)
+            scripted_run_wait(run, SCRIPTED_STEP_MS, SCRIPTED_STEP_MS);
+        if (replica_checks_totals(cluster).fetched_bytes <= fetched_bytes)
+            break;
+    }
     if (!is_in_sync(run))
         cluster_sim_violation(cluster, "a client still waits, or the nodes do not get in sync");
 }
