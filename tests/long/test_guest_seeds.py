@@ -47,7 +47,17 @@ class Devices(seeds.SeedsTest):
         self.run_all(seeds.FAST, 898128207, 898128207)
 
     def test_a_sold_seat_stays_sold_while_its_later_sales_are_hidden_or_skipped(self) -> None:
-        self.run_all(seeds.FAST, 278685756, 278685756)
+        for seed in 278685756, 810020, 820246, 900117:
+            self.run_all(seeds.FAST, seed, seed)
+
+    def test_a_device_that_starts_over_twice_lists_the_decisions_of_its_first_store(self) -> None:
+        self.run_all(seeds.FAST, 900383, 900383)
+
+    def test_a_device_applies_no_decision_of_a_rolled_back_member(self) -> None:
+        self.run_all(seeds.FAST, 901392, 901392)
+
+    def test_a_write_that_arrives_before_its_parent_is_no_sign_of_a_rollback(self) -> None:
+        self.run_all(seeds.FAST, 901799, 901799)
 
     @seeds.needs_mutants
     def test_each_disabled_rule_is_detected(self) -> None:

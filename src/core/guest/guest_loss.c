@@ -49,11 +49,14 @@ static void add_parent(struct parents *parents, struct slice key, struct stamp v
     stamp_encode(&parents->list, version);
 }
 
-static bool visit_unsent(void *parents, const struct operation *operation, enum operation_form form,
+// Another device's write is ignored, because it can arrive before its parent.
+static bool visit_unsent(void *context, const struct operation *operation, enum operation_form form,
                          uint64_t id_head)
 {
+    struct parents *parents = context;
     (void)id_head;
-    if (form == OPERATION_PUT && operation->role == OPERATION_TENTATIVE)
+    if (form == OPERATION_PUT && operation->role == OPERATION_TENTATIVE &&
+        origin_person(operation->dot.origin) == parents->person)
         add_parent(parents, operation->key, operation->parent);
     return true;
 }

@@ -372,16 +372,31 @@ static uint64_t held_bytes(const struct guest_message_pull *request,
     return request->partial == batch->id ? request->held : 0;
 }
 
+// Returns whether a client has an operation that was written at a member, and this member lacks.
+static bool lacks_member_writes(const struct guest_local *local, const struct space *space,
+                                const struct knowledge *client_known)
+{
+    struct knowledge from_members = {0};
+    guest_dots_of_person(client_known, 0, &from_members);
+    bool lacks = guest_local_is_member(local) && !knowledge_contains(&space->known, &from_members);
+    knowledge_release(&from_members);
+    return lacks;
+}
+
+// The version vector ends a download. It also accompanies the earlier batches if the member may
+// have been rolled back, so that the client notices that before it applies them (rule R28).
 static void encode_pulled_batch(const struct guest_local *local, const struct replica *replica,
                                 const struct guest_batch *batch,
+                                const struct knowledge *client_known,
                                 const struct guest_message_pull *request, struct baseline *shared,
                                 struct buf *reply)
 {
     static const struct knowledge none;
     const struct space *space = &replica->space;
+    bool sends_known = batch->is_last || lacks_member_writes(local, space, client_known);
     struct buf covered = guest_dots_encode(&batch->covered.known, NULL);
     struct buf strays = guest_dots_encode(batch->is_last ? &none : &batch->covered.strays, NULL);
-    struct buf known = guest_dots_encode(batch->is_last ? &space->known : &none, shared);
+    struct buf known = guest_dots_encode(sends_known ? &space->known : &none, shared);
     struct buf record =
         stability_with_baselines(buf_slice(&replica->stability), space->baseline, shared);
     struct buf live;
@@ -483,7 +498,7 @@ static bool on_pull(const struct guest_server *server, struct guest_local *local
                                       &batch.covered.known) == ERR_OK;
     }
     if (ok && !encode_pulled_part(request, &batch, reply))
-        encode_pulled_batch(local, access->replica, &batch, request, shared, reply);
+        encode_pulled_batch(local, access->replica, &batch, &have.known, request, shared, reply);
     if (ok && batch.is_last && replica_is_keyspace(access->replica))
         note_download(local, device, access, &have.known,
                       request->queue_end > 0 ? request->queue_end - 1 : 0);

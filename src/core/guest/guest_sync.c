@@ -159,10 +159,6 @@ static bool end_pull(struct guest_sync *sync, struct guest_local *local,
     sync->has_news |= !knowledge_contains(&sync->have.known, &sync->known);
     if (server->is_member)
         guest_parts_discard(&local->parts, download_key(sync));
-    if (sync->member != NODE_NONE)
-        guest_loss_compare(local, sync->member, sync->space, &sync->expected, &sync->known);
-    if (local->must_start_over)
-        return false;
     if (!sync->may_merge)
         note_outcome(sync, GUEST_REFUSED);
     sync->may_merge &= server->is_member;
@@ -220,6 +216,21 @@ static enum guest_outcome take_operations(const struct guest_sync *sync, struct 
     return outcome;
 }
 
+// A batch that is not the last one has an empty set instead of the version vector, unless the
+// member lacks some of this guest's operations.
+static void detect_rollback(const struct guest_sync *sync, struct guest_local *local,
+                            const struct space *space, const struct guest_message_batch *batch)
+{
+    struct cursor in = cursor_of(batch->known);
+    struct knowledge known = {0};
+    (void)baseline_decode_set(&in, space->baseline, &known);
+    bool has_vector =
+        cursor_finish(&in) == ERR_OK && (batch->is_last || !knowledge_is_empty(&known));
+    if (has_vector && sync->member != NODE_NONE)
+        guest_loss_compare(local, sync->member, sync->space, &sync->expected, &known);
+    knowledge_release(&known);
+}
+
 static bool on_batch(struct guest_sync *sync, struct guest_local *local,
                      const struct guest_access *server, const struct guest_message_batch *batch)
 {
@@ -228,6 +239,10 @@ static bool on_batch(struct guest_sync *sync, struct guest_local *local,
     if (sync->batches++ == 0)
         sync->restored = batch->restored;
     guest_intake_record(local, server->replica, batch->record);
+    // The decisions of a rolled-back member can contradict those that this guest has.
+    detect_rollback(sync, local, &server->replica->space, batch);
+    if (local->must_start_over)
+        return false;
     enum guest_outcome outcome = take_operations(sync, local, server, batch);
     if (outcome == GUEST_MALFORMED)
         return false;
