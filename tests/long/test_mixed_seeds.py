@@ -37,11 +37,18 @@ class Seeds(Mixed):
     def test_the_backlog_of_an_outage_drains_through_a_tiny_tail(self) -> None:
         self.assert_pass("31604")
 
+    def test_a_script_waits_for_a_catch_up_that_still_copies(self) -> None:
+        self.assert_pass("830319")
+
     def test_a_primary_with_a_wrong_mtu_does_not_become_the_only_copy(self) -> None:
         self.assert_pass("298241124")
 
     def test_a_change_is_not_starved_by_the_promotions_of_a_distant_voter(self) -> None:
         self.assert_pass("298241282")
+
+    def test_a_shrink_is_not_starved_by_promotions(self) -> None:
+        self.run_all(seeds.FAST, 720038, 720038, "--with", "fsync-us=450000,round-trip-us=290000,minority=8",
+                     "--without", "idle-hours")
 
     def test_a_quorum_resumes_without_a_suspect_in_a_drill(self) -> None:
         self.assert_pass("9100882")

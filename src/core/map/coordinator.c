@@ -567,9 +567,10 @@ static uint64_t gather_time_us(const struct coordinator *coordinator,
     const struct round_timer *rounds = &agreement->rounds;
     uint64_t gather_us = rounds->sync_us / GATHER_SHARE;
     // A learner can request a promotion in every epoch. If the learner is this node, a distant
-    // member's request would always arrive after the proposal. A failover does not wait.
+    // member's request would always arrive after the proposal. A primary needs a second round trip
+    // for its takeover before it can request a shrink. A failover does not wait.
     if (coordinator->wants.promote_count > 0 && coordinator->due.down == 0)
-        gather_us += rounds->trip_us + rounds->trip_us / GATHER_SHARE;
+        gather_us += 2 * rounds->trip_us + rounds->trip_us / GATHER_SHARE;
     return gather_us;
 }
 
