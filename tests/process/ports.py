@@ -13,6 +13,7 @@ import tempfile
 LEAST = 5000
 MOST = 11999  # `brusio cluster start` picks its own above
 GUEST_DISTANCE = 200  # a node's default guest port is this much above its HTTP port, so those ports are skipped
+REDIS_PORT = 6379  # nodes in network namespaces listen on it, which a probe of the loopback interface cannot see
 TURN = os.path.join(tempfile.gettempdir(), f"brusio-test-ports-{os.getuid()}")  # whose turn is next
 
 
@@ -43,7 +44,7 @@ def free(count):
         for _ in range(MOST - LEAST + 1):
             if len(found) == count:
                 break
-            if port // GUEST_DISTANCE % 2 == 1 and is_free(port):
+            if port // GUEST_DISTANCE % 2 == 1 and port != REDIS_PORT and is_free(port):
                 found.append(port)
             port = port + 1 if port < MOST else LEAST
         turn.truncate(0)
