@@ -1,5 +1,5 @@
-// Writes values of the maximum size over simulated 100 Mbit/s links. Checks the traffic, the
-// latency of concurrent small writes, and that no node is marked down.
+// Writes large values over simulated slow links. Checks the traffic, the latency of concurrent
+// small writes, and that no node is marked down.
 
 #include "base/check.h"
 #include "sim/cluster/cluster_sim.h"
@@ -23,6 +23,7 @@ struct load {
     unsigned writers;
     uint64_t bytes_per_s; // per link
     uint32_t lease_ms;
+    uint64_t account_bytes; // 0: the maximum
 };
 
 struct answer {
@@ -70,6 +71,7 @@ static void form(struct cluster_sim *cluster, const struct load *load)
     const struct net_sim_faults thin = {.delay = {.us_min = 50, .us_max = 300},
                                         .bytes_per_s = load->bytes_per_s};
     cluster_sim_init(cluster, 1, &thin);
+    cluster->account_bytes = load->account_bytes;
     for (unsigned i = 0; i < NODES; i++)
         cluster_sim_add_node(cluster);
     for (uint64_t us = 0; !is_at_rest(cluster) && us < WAIT_US_MAX; us += STEP_US)
@@ -86,6 +88,17 @@ static void put(struct cluster_sim *cluster, unsigned node, const char *key, str
     const struct request request = {.kind = REQUEST_PUT, .key = slice_of_text(key), .value = value};
     *answer = (struct answer){0};
     cluster_sim_request(&cluster->nodes[node], &request, on_reply, answer);
+}
+
+// Returns the index of the node that is the primary of the key.
+static unsigned primary_of(const struct cluster_sim *cluster, const char *key)
+{
+    const struct replica_set *set =
+        map_keyspace_slot(&cluster_sim_map(cluster)->keyspaces[0], slot_of_key(slice_of_text(key)));
+    unsigned primary = 0;
+    while (sim_node_status(&cluster->nodes[primary]).self != set->primary)
+        primary++;
+    return primary;
 }
 
 // Sends small writes until all large writes have completed. Returns their highest latency.
@@ -173,11 +186,7 @@ TEST(test_slow_links__keep_a_small_write_waiting_while_its_gateway_sends_a_large
     struct answer answers[3];
     uint8_t *bytes = memory_zeroed(1, VALUE_BYTES_MAX);
     form(&cluster, &(struct load){.bytes_per_s = BYTES_PER_S / 10, .lease_ms = LEASE_MS_DEFAULT});
-    const struct replica_set *set = map_keyspace_slot(&cluster_sim_map(&cluster)->keyspaces[0],
-                                                      slot_of_key(slice_of_text("slot")));
-    unsigned primary = 0;
-    while (sim_node_status(&cluster.nodes[primary]).self != set->primary)
-        primary++;
+    unsigned primary = primary_of(&cluster, "slot");
     unsigned gateway = (primary + 1) % NODES;
     put(&cluster, primary, "{slot}-first", slice_of(bytes, VALUE_BYTES_MAX), &answers[0]);
     put(&cluster, gateway, "{slot}-second", slice_of(bytes, VALUE_BYTES_MAX), &answers[1]);
@@ -189,4 +198,41 @@ TEST(test_slow_links__keep_a_small_write_waiting_while_its_gateway_sends_a_large
     }
     cluster_sim_release(&cluster);
     free(bytes);
+}
+
+// The clients of one shard keep the tails of all nodes full. The other primaries must still write.
+TEST(test_slow_links__admit_small_writes_while_another_primary_fills_the_tail)
+{
+    enum { ACCOUNT_BYTES = 32 << 20, VALUE_BYTES = 256 << 10, SMALL_WRITES = 12 };
+    static const uint8_t value[VALUE_BYTES];
+    struct cluster_sim cluster;
+    struct answer large[WRITERS_MAX];
+    char key[32];
+    form(&cluster, &(struct load){.bytes_per_s = 10 * BYTES_PER_S,
+                                  .lease_ms = LEASE_MS_DEFAULT,
+                                  .account_bytes = ACCOUNT_BYTES});
+    unsigned busy = primary_of(&cluster, "slot");
+    for (unsigned writer = 0; writer < WRITERS_MAX; writer++)
+        large[writer] = (struct answer){.came = true};
+    unsigned large_writes = 0;
+    for (unsigned i = 0; i < SMALL_WRITES; i++) {
+        struct answer small;
+        uint64_t since_us = timeline_now_us(cluster.timeline);
+        snprintf(key, sizeof key, "small-%u", i);
+        put(&cluster, i % NODES, key, slice_of_text("value"), &small);
+        while (!small.came) {
+            for (unsigned writer = 0; writer < WRITERS_MAX; writer++) {
+                if (!large[writer].came)
+                    continue;
+                assert_int_equal(large[writer].error, ERR_OK);
+                snprintf(key, sizeof key, "{slot}-%u", large_writes++ % (4 * WRITERS_MAX));
+                put(&cluster, busy, key, slice_of(value, sizeof value), &large[writer]);
+            }
+            run_for(&cluster, STEP_US);
+        }
+        assert_int_equal(small.error, ERR_OK);
+        assert_in_range(timeline_now_us(cluster.timeline) - since_us, 1, SECOND_US / 10);
+    }
+    assert_true(large_writes > 2 * WRITERS_MAX);
+    cluster_sim_release(&cluster);
 }

@@ -13,6 +13,8 @@
 
 // New writes wait while the uncommitted records (the tail) of their shard have this size.
 #define SHARD_BYTES_MAX (16u << 20)
+// This part of SHARE_TAIL is available to a node's own shards, whatever other primaries send.
+#define RESERVED_TAIL_DIVISOR 32
 // Clients free memory outside the node's steps, so the requests that wait for it are polled.
 #define MEMORY_POLL_US 1000
 // They wait for at most this many of the longest turns, which is less than their gateways do.
@@ -181,6 +183,16 @@ static enum outcome run_on_primary(const struct call *call)
     return hold(call, &reply, view.batch);
 }
 
+// Returns the size of the tail that counts against new writes. A busy primary refills the tails of
+// its followers with each commit, so their own writes would never find room (rule 16).
+static size_t counted_tail_bytes(const struct execution *execution)
+{
+    const struct tail *tail = &execution->storage->tail;
+    bool has_reserve =
+        tail->primary_bytes < share_of(execution, SHARE_TAIL) / RESERVED_TAIL_DIVISOR;
+    return tail->bytes - (has_reserve ? tail->follower_bytes : 0);
+}
+
 // Returns ERR_OK if the shard can take another transaction now, ERR_UNAVAILABLE if it cannot commit
 // until a replica returns, and ERR_BUSY otherwise.
 static enum err check_capacity(const struct call *call)
@@ -201,8 +213,9 @@ static enum err check_capacity(const struct call *call)
         return ERR_OK;
     // Other writes have taken the room that a confirmed command had when it was offered.
     size_t factor = call->has_kept_turn ? 2 : 1;
-    bool is_full = LIMIT_REACHED(SHARD_BYTES, waiting_bytes / factor, SHARD_BYTES_MAX) ||
-                   storage->tail.bytes / factor >= share_of(call->execution, SHARE_TAIL);
+    bool is_full =
+        LIMIT_REACHED(SHARD_BYTES, waiting_bytes / factor, SHARD_BYTES_MAX) ||
+        counted_tail_bytes(call->execution) / factor >= share_of(call->execution, SHARE_TAIL);
     return is_full ? ERR_BUSY : ERR_OK;
 }
 
