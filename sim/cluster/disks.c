@@ -38,13 +38,18 @@ uint64_t disks_incarnation(const struct sim_node *node)
     return voter_store_identity(&store, &identity) == ERR_OK ? identity.incarnation : 0;
 }
 
-uint64_t disks_epoch(const struct sim_node *node)
+bool disks_map(const struct sim_node *node, struct cluster_map *map)
 {
     struct pairs meta = *store_sim_durable(node->voter, STORE_META);
     struct store store = disks_metadata_store(&meta);
+    return voter_store_map(&store, map) == ERR_OK;
+}
+
+uint64_t disks_epoch(const struct sim_node *node)
+{
     struct cluster_map map;
     cluster_map_init(&map);
-    uint64_t epoch = voter_store_map(&store, &map) == ERR_OK ? map.epoch : 0;
+    uint64_t epoch = disks_map(node, &map) ? map.epoch : 0;
     cluster_map_release(&map);
     return epoch;
 }

@@ -15,6 +15,9 @@ struct watermark disks_watermark(struct pairs meta);
 // Returns the incarnation of the last process that has started on the node's disk, or 0.
 uint64_t disks_incarnation(const struct sim_node *node);
 
+// Loads the map on the node's disk into an initialized `map`. Returns false if there is none.
+bool disks_map(const struct sim_node *node, struct cluster_map *map);
+
 // Returns the epoch of the map on the node's disk, or 0.
 uint64_t disks_epoch(const struct sim_node *node);
 

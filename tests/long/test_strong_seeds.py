@@ -31,6 +31,9 @@ class OrdinaryOperation(Strong):
     def test_all_are_stopped_in_order_and_most_come_back(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "stop-of-all")
 
+    def test_new_voters_that_have_not_learned_of_their_votes_wait_for_the_old_one(self) -> None:
+        self.assert_pass("409708240")
+
     def test_a_node_loses_its_disk_again_and_again(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "disk-lost-in-a-loop")
 
