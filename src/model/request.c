@@ -30,6 +30,7 @@ const struct request_traits request_kinds[REQUEST_KIND_COUNT] = {
     [REQUEST_COLLECTION_PAGE] = {NULL,            MEMBER_RUN,    ROUTE_SLOT,   false, false, RUN_BYTES_MAX - 1},
     [REQUEST_ENTRY_PAGE]      = {NULL,            MEMBER_RUN,    ROUTE_SLOT,   false, false, RUN_BYTES_MAX - 1},
     [REQUEST_POP_SETTLEMENT]  = {NULL,            MEMBER_RUN,    ROUTE_SLOT,   false, false, RUN_BYTES_MAX - 1},
+    [REQUEST_POP_SEARCH]      = {NULL,            MEMBER_RUN,    ROUTE_SLOT,   false, false, 0},
     // clang-format on
 };
 
@@ -88,9 +89,8 @@ enum err request_check(const struct request *request)
 
 enum level request_level(const struct request *request)
 {
-    (void)request;
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
-    return LEVEL_OLDEST;
+    return request->kind == REQUEST_POP_SEARCH ? LEVEL_0_7 : LEVEL_OLDEST;
 }
 
 // --- copies

@@ -42,6 +42,7 @@ enum request_kind {
     REQUEST_COLLECTION_PAGE,
     REQUEST_ENTRY_PAGE,
     REQUEST_POP_SETTLEMENT,
+    REQUEST_POP_SEARCH,
     REQUEST_KIND_COUNT
 };
 
@@ -235,7 +236,8 @@ static inline uint16_t request_slot(const struct request *request)
 
 static inline struct slice request_slots(const struct request *request)
 {
-    return request->kind == REQUEST_RUN ? request->run.slots : slice_of(NULL, 0);
+    bool has_slots = request->kind == REQUEST_RUN || request->kind == REQUEST_POP_SEARCH;
+    return has_slots ? request->run.slots : slice_of(NULL, 0);
 }
 
 // A probe is a lookup without commands. It fails with ERR_NOT_FOUND if the write is certain never

@@ -92,11 +92,25 @@ class Redelivery(cluster.ClusterTest):
         self.assertEqual(cluster.wait_for("the vanished worker's job returns", client.keys), [b"vanished"])
         self.assertIn(b"\nbrusio_redis_returned_elements_total 2\n", self.nodes.client(1).ask("GET", "/metrics").body)
 
-    def test_a_reply_in_the_socket_of_a_crashed_node_returns_unless_it_was_flushed(self) -> None:
-        self.start(1)
+    def create_sharded_database(self) -> int:
         fields = {"name": "sharded", "strategy": "consistent", "replication_factor": 1}
         self.assertEqual(self.nodes.client(1).post("/v1/keyspaces", fields).status, 201)
-        sharded = self.nodes.client(1).ask("GET", "/v1/keyspaces/sharded").json()["keyspace"]["id"]
+        return int(self.nodes.client(1).ask("GET", "/v1/keyspaces/sharded").json()["keyspace"]["id"])
+
+    def test_a_flush_of_several_shards_needs_no_request_per_slot(self) -> None:
+        self.start(3)
+        sharded = self.create_sharded_database()
+        self.nodes.settle()
+        for number in range(10):
+            self.pop_unread(f"flushed-{number}", sharded)
+        series = 'brusio_requests_total{kind="run",outcome="ok"}'
+        before = self.nodes.client(1).metrics()[series]
+        self.client(1, sharded).flushdb()
+        self.assertLess(self.nodes.client(1).metrics()[series] - before, 1000)
+
+    def test_a_reply_in_the_socket_of_a_crashed_node_returns_unless_it_was_flushed(self) -> None:
+        self.start(1)
+        sharded = self.create_sharded_database()
         for database in sharded, 5:
             self.pop_unread("flushed", database)
             self.client(1, database).flushdb()

@@ -9,6 +9,7 @@
 #include "core/command/field_expiry.h"
 #include "core/command/redelivery.h"
 #include "core/executor/load.h"
+#include "core/executor/pop_search.h"
 #include "core/executor/pop_settlement.h"
 #include "core/executor/runner.h"
 #include "core/tree/garbage.h"
@@ -34,6 +35,8 @@ static enum err run_payload(void *context, struct txn *txn, const struct request
         return entry_page_run(txn, request);
     case REQUEST_POP_SETTLEMENT:
         return pop_settlement_run(txn, request);
+    case REQUEST_POP_SEARCH:
+        return pop_search_run(txn, request);
     default:
         return runner_run(context, txn, request);
     }

@@ -92,8 +92,9 @@ static bool is_inside(const struct permit *permit, struct request *request)
     case REQUEST_KEPT:
     case REQUEST_CANCEL:
         return true;
-    case REQUEST_FEED: // the handler of a watch restricts it to the token's key prefix
-    case REQUEST_LOAD: // the handlers of these five check their keys
+    case REQUEST_POP_SEARCH: // its reply reaches no client
+    case REQUEST_FEED:       // the handler of a watch restricts it to the token's key prefix
+    case REQUEST_LOAD:       // the handlers of these five check their keys
     case REQUEST_CONDITIONAL:
     case REQUEST_COLLECTION_PAGE:
     case REQUEST_ENTRY_PAGE:

@@ -2,7 +2,9 @@
 
 #include "command_test.h"
 #include "core/executor/executor.h"
+#include "core/executor/pop_search.h"
 #include "core/executor/pop_settlement.h"
+#include "model/slot_list.h"
 #include "model/value_type.h"
 
 enum { TIMEOUT_MS = PENDING_POP_TIMEOUT_MS + 1000 };
@@ -189,6 +191,22 @@ COMMAND_TEST(test_redelivery__a_flush_with_a_prefix_ends_only_its_pops)
     time_out();
     EXPECT("exists a{q}", ":0");
     EXPECT("exists b{q}", ":1");
+}
+
+COMMAND_TEST(test_redelivery__a_search_returns_the_slots_without_a_pending_pop)
+{
+    uint8_t slots[3 * SLOT_LIST_ENTRY_BYTES];
+    EXPECT("rpush l a", ":1");
+    uint16_t slot = pop(1, "lpop l").slot;
+    for (unsigned i = 0; i < 3; i++)
+        slot_list_put(slots, i, (uint16_t)((slot + SLOTS - 1 + i) % SLOTS));
+    const struct request request = pop_search_request(0, slot_list_of(slots, 0, 3));
+    struct txn *txn = memory_source_begin(&fixture.source);
+    assert_int_equal(pop_search_run(txn, &request), ERR_OK);
+    struct slice found = buf_slice(&txn->output);
+    assert_int_equal(slot_list_count(found), 2);
+    assert_int_equal(slot_list_get(found, 0), slot_list_get(request.run.slots, 0));
+    assert_int_equal(slot_list_get(found, 1), slot_list_get(request.run.slots, 2));
 }
 
 COMMAND_TEST(test_redelivery__a_key_that_returns_keeps_its_expiry_time)

@@ -3,8 +3,11 @@
 // listed page by page and deleted one by one. Keys that are written meanwhile may survive such a
 // flush.
 #include "base/check.h"
+#include "core/executor/pop_search.h"
 #include "core/executor/pop_settlement.h"
 #include "front/resp/connection/client.h"
+#include "model/slot_list.h"
+#include "wire/slot_set.h"
 
 #include <stdlib.h>
 
@@ -15,8 +18,9 @@ struct flush {
     struct cursor in; // the entries of `page` that remain to be deleted
     struct list_cursor next;
     uint8_t next_key[LONG_NAME_BYTES];
-    unsigned next_pop_slot; // the slots before it no longer have pending pops
-    uint64_t deletions;     // successful requests that deleted a key or emptied a database
+    struct slot_set unsearched_slots;
+    struct slot_set pop_slots; // these may still have pending pops from before the flush
+    uint64_t deletions;        // successful requests that deleted a key or emptied a database
     enum err error;
 };
 
@@ -99,26 +103,87 @@ static void respond_discarded(struct client *client, unsigned place, const struc
         flush->error = reply->error;
 }
 
-// The pending pops go before the keys, so that none puts its elements back after the flush. Returns
-// false when none can be left.
-static bool discard_some_pops(struct client *client)
+// A search is refused during a rolling upgrade, or if its shard has been split. Each of its slots
+// then gets a settlement.
+static void respond_searched(struct client *client, unsigned place, const struct reply *reply)
 {
     struct flush *flush = client->task.work;
-    const struct map_keyspace *found =
-        cluster_map_keyspace(host_map(client->resp->host), flush->keyspace);
+    bool is_refused = reply->error == ERR_NOT_YET || reply->error == ERR_BUSY;
+    (void)place;
+    if (reply->error == ERR_OK)
+        for (size_t i = 0; i < slot_list_count(reply->value); i++)
+            slot_set_remove(&flush->pop_slots, slot_list_get(reply->value, i) % SLOTS);
+    else if (!is_refused && flush->error == ERR_OK)
+        flush->error = reply->error;
+}
+
+// Moves the lowest slot of `slots` and further ones of its shard to `list`. Returns their number.
+static size_t take_slots_of_shard(struct slot_set *slots, const struct map_keyspace *keyspace,
+                                  uint8_t *list)
+{
+    unsigned slot = slot_set_next(slots, 0);
+    const struct replica_set *shard = map_keyspace_slot(keyspace, (uint16_t)slot);
+    size_t count = 0;
+    for (; count < SLOT_LIST_COUNT_MAX && slot_set_find(slots, &slot); slot++) {
+        if (map_keyspace_slot(keyspace, (uint16_t)slot) != shard)
+            continue;
+        slot_list_put(list, count++, (uint16_t)slot);
+        slot_set_remove(slots, slot);
+    }
+    return count;
+}
+
+static void search_some_slots(struct client *client, const struct map_keyspace *keyspace)
+{
+    struct flush *flush = client->task.work;
+    uint8_t list[SLOT_LIST_COUNT_MAX * SLOT_LIST_ENTRY_BYTES];
+    for (unsigned i = 0; i < CLIENT_ASKED_MAX && !slot_set_is_empty(&flush->unsearched_slots);
+         i++) {
+        size_t count = take_slots_of_shard(&flush->unsearched_slots, keyspace, list);
+        const struct request request =
+            pop_search_request(flush->keyspace, slot_list_of(list, 0, count));
+        client_ask(client, i, &request, respond_searched);
+    }
+}
+
+static void discard_some_pops(struct client *client)
+{
+    struct flush *flush = client->task.work;
+    unsigned slot = 0;
     struct buf value;
-    if (found == NULL || found->keyspace.options.pops != POPS_REDELIVER ||
-        flush->next_pop_slot == SLOTS)
-        return false;
     buf_init(&value, RUN_BYTES_MAX);
     pop_settlement_add_discard(&value, permit_prefix(&client->access.permit));
-    for (unsigned i = 0; i < CLIENT_ASKED_MAX && flush->next_pop_slot < SLOTS; i++) {
-        const struct request request = pop_settlement_request(
-            flush->keyspace, (uint16_t)flush->next_pop_slot++, buf_slice(&value));
+    for (unsigned i = 0; i < CLIENT_ASKED_MAX && slot_set_find(&flush->pop_slots, &slot); i++) {
+        const struct request request =
+            pop_settlement_request(flush->keyspace, (uint16_t)slot, buf_slice(&value));
+        slot_set_remove(&flush->pop_slots, slot);
         client_ask(client, i, &request, respond_discarded);
     }
     buf_release(&value);
+}
+
+// The pending pops go before the keys, so that none puts its elements back after the flush. Returns
+// false when none can be left.
+static bool work_on_pops(struct client *client)
+{
+    const struct flush *flush = client->task.work;
+    const struct map_keyspace *found =
+        cluster_map_keyspace(host_map(client->resp->host), flush->keyspace);
+    if (found == NULL || found->keyspace.options.pops != POPS_REDELIVER ||
+        slot_set_is_empty(&flush->pop_slots))
+        return false;
+    if (slot_set_is_empty(&flush->unsearched_slots))
+        discard_some_pops(client);
+    else
+        search_some_slots(client, found);
     return true;
+}
+
+static void begin_database(struct flush *flush)
+{
+    flush->next = (struct list_cursor){0};
+    slot_set_fill(&flush->unsearched_slots);
+    slot_set_fill(&flush->pop_slots);
 }
 
 // Advances to the next database that this node can serve, or to `end` if there is none.
@@ -126,8 +191,7 @@ static void move_on(struct client *client)
 {
     struct flush *flush = client->task.work;
     struct database database = {0};
-    flush->next = (struct list_cursor){0};
-    flush->next_pop_slot = 0;
+    begin_database(flush);
     do
         flush->keyspace++;
     while (flush->keyspace < flush->end &&
@@ -158,7 +222,7 @@ static void go_on(struct client *client)
         flush_at_once(client, flush->keyspace);
         return;
     }
-    if (discard_some_pops(client))
+    if (work_on_pops(client))
         return;
     struct request request = {.kind = REQUEST_LIST,
                               .keyspace = flush->keyspace,
@@ -182,6 +246,7 @@ static void flush_begin(struct client *client, uint32_t first, uint32_t end)
     flush->keyspace = first;
     flush->end = end;
     flush->in = cursor_of(slice_of(NULL, 0));
+    begin_database(flush);
     buf_init(&flush->page, SIZE_MAX / 2);
     client->task.work = flush;
     client->task.end_work = end_flush;
