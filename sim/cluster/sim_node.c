@@ -382,7 +382,10 @@ void sim_node_release(struct sim_node *node)
     drop_process(node);
     for (struct list *link; (link = list_take_first(&node->requests)) != NULL;)
         free(LIST_ITEM(link, struct waiting_request, link));
-    client_net_sim_free(node->client_net);
+    // A client may answer the end of its connection by connecting to any node.
+    struct client_net_sim *client_net = node->client_net;
+    node->client_net = NULL;
+    client_net_sim_free(client_net);
     clock_sim_free(node->clock);
     store_sim_free(node->data);
     store_sim_free(node->voter);
