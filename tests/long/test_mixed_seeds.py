@@ -43,6 +43,9 @@ class Seeds(Mixed):
     def test_a_primary_with_a_wrong_mtu_does_not_become_the_only_copy(self) -> None:
         self.assert_pass("298241124")
 
+    def test_a_damaged_slot_does_not_block_the_catch_up_of_other_keyspaces(self) -> None:
+        self.assert_pass("293800586")
+
     def test_a_change_is_not_starved_by_the_promotions_of_a_distant_voter(self) -> None:
         self.assert_pass("298241282")
 

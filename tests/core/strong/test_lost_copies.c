@@ -442,6 +442,26 @@ TEST(test_lost_copies__a_missing_record_waits_for_a_replaced_replica)
     bench_free(bench);
 }
 
+TEST(test_lost_copies__a_shard_that_waits_for_an_absent_replica_does_not_block_another)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    (void)scenario_put(bench, ONE, "1");
+    damage_settle(bench);
+    damage_drop(bench, P, ONE);
+    const struct replica_set set = bench_set(node_bit(P), node_bit(J), bench->map.epoch + 1, P);
+    bench_make_map(bench, node_bit(P) | node_bit(J), &set);
+    // The first shard has the damaged slot, and the absent B may have its record.
+    struct replica_set *first = &bench->map.keyspaces[0].sets[0];
+    *first = set;
+    first->target |= node_bit(B);
+    bench_tell(bench, P);
+    bench_tell(bench, J);
+    bench_live(bench, 100, PROBE_US * 2);
+    assert_int_equal(damage_of(bench, P)->damaged_slots, 1);
+    assert_true(bench_wants_promotion(bench, J));
+    bench_free(bench);
+}
+
 TEST(test_lost_copies__the_timer_of_a_hash_recovers)
 {
     struct strong_bench *bench = damage_bench_new();

@@ -12,6 +12,8 @@
 
 // After this many copies that have not ended the catch-up, each further one follows a pause.
 enum { QUICK_COPIES_MAX = 7, PAUSE_US = 1000 * 1000 };
+// After this many checks that wait for an absent replica, any other shard gets its turn.
+enum { WAITS_PER_TURN = 10 };
 
 enum phase {
     IDLE,
@@ -40,6 +42,7 @@ struct learner {
     uint64_t width; // of the current comparison's groups
     uint64_t resume_us;
     uint64_t token;
+    uint64_t first_rank; // the search for the next shard begins here (shard_rank)
 };
 
 struct learner *learner_new(struct catch_up *catch_up)
@@ -153,19 +156,44 @@ static const struct replica_set *narrow_slots(struct learner *learner)
     return chosen;
 }
 
-static void begin_slots(struct learner *learner, struct effects *effects)
+// Returns the position of a slot's shard among those of all keyspaces. A new map may change the
+// positions, which only affects the order of the catch-ups.
+static uint64_t shard_rank(const struct cluster_map *map, const struct map_keyspace *keyspace,
+                           unsigned slot)
+{
+    return (uint64_t)(keyspace - map->keyspaces) * SLOTS + keyspace->set_of_slot[slot];
+}
+
+// Sets the learner's slots to those of a shard that needs catch-up and has at least `first_rank`.
+// Returns its replica set, or NULL.
+static const struct replica_set *select_shard(struct learner *learner)
 {
     const struct catch_up *catch_up = learner->catch_up;
     const struct cluster_map *map = &catch_up->local->agreement->map;
     const struct replica_set *set = NULL;
+    for (unsigned i = 0; catch_up->promotions.is_learner && set == NULL && i < map->keyspace_count;
+         i++) {
+        const struct map_keyspace *keyspace = &map->keyspaces[i];
+        learner->peer.keyspace = keyspace->keyspace.id;
+        slot_set_fill(&learner->slots);
+        for (unsigned slot = 0; learner->first_rank != 0 && slot < SLOTS; slot++)
+            if (shard_rank(map, keyspace, slot) < learner->first_rank)
+                slot_set_remove(&learner->slots, slot);
+        set = narrow_slots(learner);
+    }
+    return set;
+}
+
+static void begin_slots(struct learner *learner, struct effects *effects)
+{
+    const struct catch_up *catch_up = learner->catch_up;
     transfer_release(&learner->transfer);
     restore_undone(learner, effects);
     learner->phase = IDLE;
-    for (unsigned i = 0; catch_up->promotions.is_learner && set == NULL && i < map->keyspace_count;
-         i++) {
-        learner->peer.keyspace = map->keyspaces[i].keyspace.id;
-        slot_set_fill(&learner->slots);
-        set = narrow_slots(learner);
+    const struct replica_set *set = select_shard(learner);
+    if (set == NULL && learner->first_rank != 0) {
+        learner->first_rank = 0;
+        set = select_shard(learner);
     }
     if (set == NULL)
         return;
@@ -183,6 +211,26 @@ static void begin_slots(struct learner *learner, struct effects *effects)
     // The journal lists only recent writes, which cannot complete an empty copy.
     bool has_data = select_occupied(learner);
     copy(learner, effects, &learner->slots, has_data ? FETCH_JOURNALED : FETCH_EXACT);
+}
+
+static bool joins_several_shards(const struct local_node *local)
+{
+    const struct cluster_map *map = &local->agreement->map;
+    unsigned count = 0;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
+            if (node_set_has(map->keyspaces[i].sets[j].joining, local->self))
+                count++;
+    return count > 1;
+}
+
+// Leaves the current shard incomplete. The learner returns to it after all others.
+static void begin_next_shard(struct learner *learner, struct effects *effects)
+{
+    const struct cluster_map *map = &learner->catch_up->local->agreement->map;
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, learner->peer.keyspace);
+    learner->first_rank = shard_rank(map, keyspace, slot_set_next(&learner->slots, 0)) + 1;
+    begin_slots(learner, effects);
 }
 
 void learner_on_map(struct learner *learner, struct effects *effects)
@@ -247,6 +295,9 @@ static void on_checked(struct learner *learner, struct effects *effects,
     slot_set_unite(&usable, &result->intact);
     if (!slot_set_is_empty(&usable)) {
         copy(learner, effects, &usable, FETCH_EXACT);
+    } else if (result->awaits_replica && learner->waits >= WAITS_PER_TURN &&
+               joins_several_shards(learner->catch_up->local)) {
+        begin_next_shard(learner, effects);
     } else if (result->awaits_replica && skips_copy(learner)) {
         learner->resume_us = effects->now_us + PAUSE_US;
         learner->phase = SETTLING;
