@@ -35,6 +35,16 @@ static node_set record(struct stuck_reports *reports, const node_set stuck_by[NO
     return reporters;
 }
 
+// Returns the members whose reports can confirm those of `reporter`. Two primaries that reach
+// nobody report the same healthy replicas, but they also report each other.
+static node_set find_witnesses(const struct stuck_reports *reports, const struct cluster_map *map,
+                               node_id reporter)
+{
+    node_set accused = reports->accused[reporter] & ~node_bit(reporter);
+    bool accuses_majority = node_set_count(accused) >= majority_of(map->node_count);
+    return ~(node_bit(reporter) | (accuses_majority ? accused : 0));
+}
+
 // Returns whether anything but the report of `reporter` shows that the member is at fault.
 static bool is_at_fault(const struct stuck_reports *reports, const struct health *health,
                         const struct cluster_map *map, node_id reporter, node_id id)
@@ -47,8 +57,9 @@ static bool is_at_fault(const struct stuck_reports *reports, const struct health
     bool is_full = health->members[id].status.room == ROOM_FULL;
     if (is_down_for_other_cause || is_full || health_disk_is_slower(health, id, reporter))
         return true;
+    node_set witnesses = find_witnesses(reports, map, reporter);
     for (node_id other = 1; other <= NODES_MAX; other++)
-        if (other != reporter && node_set_has(reports->accused[other], id))
+        if (node_set_has(witnesses, other) && node_set_has(reports->accused[other], id))
             return true;
     return false;
 }

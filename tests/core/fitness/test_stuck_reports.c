@@ -127,3 +127,30 @@ TEST_WITH(test_stuck_reports__a_minority_is_marked_as_down_together, begin, end)
     fixture_add_keyspace(&map, &set);
     assert_int_equal(report(node_bit(2) | node_bit(4)).nodes, node_bit(2) | node_bit(4));
 }
+
+// In a cluster of five, the nodes 1 and 2 both report the members in `stuck`, except themselves.
+static struct stuck_verdict report_from_two_primaries(node_set stuck)
+{
+    struct replica_set set = fixture_settled(fixture_nodes(5));
+    node_set stuck_by[NODES_MAX + 1] = {0};
+    cluster_map_release(&map);
+    fixture_map(&map, 5, 5);
+    fixture_add_keyspace(&map, &set);
+    for (node_id id = node_set_first(stuck); id != NODE_NONE; id = node_set_after(stuck, id))
+        stuck_by[id] = fixture_nodes(2) & ~node_bit(id);
+    return stuck_reports_choose(&reports, stuck_by, &health, &map, now_us);
+}
+
+TEST_WITH(test_stuck_reports__primaries_that_reach_nobody_do_not_confirm_each_other, begin, end)
+{
+    struct stuck_verdict chosen = report_from_two_primaries(fixture_nodes(5));
+    assert_int_equal(chosen.nodes, node_bit(PRIMARY));
+    assert_int_equal(chosen.reason, DOWN_CANNOT_REPLICATE);
+}
+
+TEST_WITH(test_stuck_reports__primaries_that_reach_each_other_confirm_a_report, begin, end)
+{
+    struct stuck_verdict chosen = report_from_two_primaries(fixture_nodes(5) & ~fixture_nodes(2));
+    assert_int_equal(chosen.nodes, node_bit(5));
+    assert_int_equal(chosen.reason, DOWN_STUCK);
+}

@@ -109,6 +109,25 @@ TEST(test_availability__a_replica_that_does_not_acknowledge_is_reported_until_it
     bench_free(bench);
 }
 
+TEST(test_availability__replicas_whose_timeouts_differ_a_little_are_reported_together)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)bench_put(bench, P, KEY, "1");
+    scenario_deliver(bench, P, B, MESSAGE_BATCH);
+    scenario_deliver(bench, P, Q, MESSAGE_BATCH);
+    shard_acknowledge(bench, B, P);
+    (void)bench_put(bench, P, KEY, "2");
+    bench_durable(bench, P);
+    bench_pass(bench, SECOND_US / 5);
+    shard_acknowledge(bench, Q, P);
+    bench->cut[P] = WITHOUT(P);
+    bench_live(bench, 19, SECOND_US / 10);
+    assert_int_equal(scenario_stuck(bench, P), 0);
+    bench_live(bench, 2, SECOND_US / 10);
+    assert_int_equal(scenario_stuck(bench, P), WITHOUT(P));
+    bench_free(bench);
+}
+
 TEST(test_availability__a_primary_reports_itself_when_its_disk_stalls)
 {
     struct strong_bench *bench = shard_bench_new();

@@ -8,10 +8,18 @@
 
 #include "core/strong/replication/replication.h"
 
-// Returns whether an acknowledgment that a member has owed since `since_us` is overdue (rule 12).
-bool stuck_is_overdue(const struct replication *replication, node_id id, uint64_t since_us,
-                      uint64_t now_us);
-void stuck_report(struct replication *replication, node_set nodes, uint64_t now_us);
+// The members whose acknowledgments are late (rule 12). A zeroed struct has none.
+struct late_members {
+    node_set overdue;
+    bool is_one_nearly_overdue;
+    bool is_one_long_overdue;
+};
+
+// Judges an acknowledgment that a member has owed since `since_us`.
+void stuck_judge(const struct replication *replication, node_id id, uint64_t since_us,
+                 uint64_t now_us, struct late_members *late);
+void stuck_report(struct replication *replication, const struct late_members *late,
+                  uint64_t now_us);
 // Reports the members that do not answer this primary's takeover.
 void stuck_look(struct replication *replication, const struct effects *effects, uint64_t now_us);
 
