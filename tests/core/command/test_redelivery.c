@@ -199,7 +199,7 @@ COMMAND_TEST(test_redelivery__a_search_returns_the_slots_without_a_pending_pop)
     EXPECT("rpush l a", ":1");
     uint16_t slot = pop(1, "lpop l").slot;
     for (unsigned i = 0; i < 3; i++)
-        slot_list_put(slots, i, (uint16_t)((slot + SLOTS - 1 + i) % SLOTS));
+        slot_list_put(slots, i, (uint16_t)((i + slot + SLOTS - 1) % SLOTS));
     const struct request request = pop_search_request(0, slot_list_of(slots, 0, 3));
     struct txn *txn = memory_source_begin(&fixture.source);
     assert_int_equal(pop_search_run(txn, &request), ERR_OK);
