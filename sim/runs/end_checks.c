@@ -102,6 +102,15 @@ static bool may_be_unable_to_join(const struct sim_node *node)
     return is_any_down && node->epoch_seen == 0;
 }
 
+// A removed node serves nothing. It may run for a session's timeout before it has handed over its
+// optimistic operations (rule R17), and the healing of the run waits for its exit.
+static bool is_handing_over(const struct sim_node *node)
+{
+    const struct agreement *agreement = node->host != NULL ? host_agreement(node->host) : NULL;
+    return node->leaves && agreement != NULL && agreement->was_named &&
+           cluster_map_node_of_store(&agreement->map, node->store_id) == NULL;
+}
+
 // A damaged key stays unreadable while its intact copies are on nodes that are down (rule 75).
 static bool awaits_copy(const struct cluster_sim *cluster, const char *key)
 {
@@ -132,7 +141,7 @@ static bool can_be_read(struct workload_sim *workload, unsigned key, struct sim_
         workload_read(workload, key, node, &answered);
         for (int looks = 0; answered == 0 && looks < READ_LOOKS; looks++)
             run_for(workload, LOOK_US);
-        if (answered == 1 || may_be_unable_to_join(node) ||
+        if (answered == 1 || may_be_unable_to_join(node) || is_handing_over(node) ||
             awaits_copy(workload->cluster, workload->keys[key].name))
             return true;
         run_for(workload, LOOK_US);

@@ -46,6 +46,9 @@ class Seeds(Mixed):
     def test_a_damaged_slot_does_not_block_the_catch_up_of_other_keyspaces(self) -> None:
         self.assert_pass("293800586")
 
+    def test_a_removed_node_exits_although_the_end_of_its_session_is_lost(self) -> None:
+        self.assert_pass("338415696")
+
     def test_a_change_is_not_starved_by_the_promotions_of_a_distant_voter(self) -> None:
         self.assert_pass("298241282")
 
