@@ -158,6 +158,7 @@ struct run_request {
     // empty, and is never transmitted.
     struct slice resolved;
     // The slot of each transaction of a REQUEST_RUN (slot_list.h), or empty if all run in `slot`.
+    // A REQUEST_POP_SEARCH lists the slots that it examines.
     // The slots must belong to one shard. Otherwise the request fails with ERR_BUSY (rule 72).
     struct slice slots;
     uint64_t epoch;      // in which the gateway has made this attempt of a write; set by the router

@@ -35,8 +35,8 @@ static node_set record(struct stuck_reports *reports, const node_set stuck_by[NO
     return reporters;
 }
 
-// Returns the members whose reports can confirm those of `reporter`. Two primaries that reach
-// nobody report the same healthy replicas, but they also report each other.
+// Returns the members whose reports can confirm those of `reporter`. Two primaries that cannot
+// replicate to any node report the same healthy replicas, but they also report each other.
 static node_set find_witnesses(const struct stuck_reports *reports, const struct cluster_map *map,
                                node_id reporter)
 {

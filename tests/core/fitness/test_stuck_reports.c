@@ -141,7 +141,7 @@ static struct stuck_verdict report_from_two_primaries(node_set stuck)
     return stuck_reports_choose(&reports, stuck_by, &health, &map, now_us);
 }
 
-TEST_WITH(test_stuck_reports__primaries_that_reach_nobody_do_not_confirm_each_other, begin, end)
+TEST_WITH(test_stuck_reports__two_faulty_primaries_do_not_confirm_each_other, begin, end)
 {
     struct stuck_verdict chosen = report_from_two_primaries(fixture_nodes(5));
     assert_int_equal(chosen.nodes, node_bit(PRIMARY));

@@ -33,8 +33,8 @@ void stuck_judge(const struct replication *replication, node_id id, uint64_t sin
 
 void stuck_report(struct replication *replication, const struct late_members *late, uint64_t now_us)
 {
-    // The coordinator acts on the first report. If this node reaches nobody, a report of only some
-    // replicas would mark those as down instead of this node.
+    // The coordinator acts on the first report. If this node cannot replicate to any replica, a
+    // report of only some replicas would mark those as down instead of this node.
     bool awaits_others = late->is_one_nearly_overdue && !late->is_one_long_overdue;
     if (late->overdue == 0 || awaits_others)
         return;
