@@ -121,11 +121,12 @@ static bool has_admitted_disk(const struct sim_node *node, const struct message 
 
 void promise_check_turn(struct sim_node *node)
 {
-    const struct agreement *agreement = host_agreement(node->host);
     const struct cluster_map *map = host_map(node->host);
+    if (map == NULL)
+        return;
+    const struct agreement *agreement = host_agreement(node->host);
     struct cluster_map next;
-    if (map == NULL || (node->fence.epoch == map->epoch &&
-                        ballot_equal(&node->fence.ballot, &agreement->accepted)))
+    if (node->fence.epoch == map->epoch && ballot_equal(&node->fence.ballot, &agreement->accepted))
         return;
     node->fence = (struct accepted_fence){map->epoch, agreement->accepted, 0};
     cluster_map_init(&next);

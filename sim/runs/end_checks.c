@@ -106,9 +106,10 @@ static bool may_be_unable_to_join(const struct sim_node *node)
 // optimistic operations (rule R17), and the healing of the run waits for its exit.
 static bool is_handing_over(const struct sim_node *node)
 {
-    const struct agreement *agreement = node->host != NULL ? host_agreement(node->host) : NULL;
-    return node->leaves && agreement != NULL && agreement->was_named &&
-           cluster_map_node_of_store(&agreement->map, node->store_id) == NULL;
+    if (!node->leaves || node->host == NULL || host_map(node->host) == NULL)
+        return false;
+    const struct agreement *agreement = host_agreement(node->host);
+    return agreement->was_named && agreement_self(agreement) == NODE_NONE;
 }
 
 // A damaged key stays unreadable while its intact copies are on nodes that are down (rule 75).
