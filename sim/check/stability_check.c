@@ -1,5 +1,6 @@
 #include "sim/check/stability_check.h"
 
+#include "core/gossip/stability.h"
 #include "core/space/space_store.h"
 
 enum { FAST_CLOCK_US_PER_MS = 990 }; // a simulated clock gains at most 1 %
@@ -28,20 +29,40 @@ bool stability_check_is_stored(const struct store_sim *disk, uint64_t space, str
     return is_stored;
 }
 
+static const char *check_confirmed(struct epidemic_oracle *oracle, const struct knowledge *stable,
+                                   const struct store_sim *disk, uint64_t space)
+{
+    for (uint32_t i = 0; i < oracle->count; i++) {
+        struct oracle_operation *operation = oracle->list[i];
+        if (operation->is_confirmed || !knowledge_has(stable, operation->dot))
+            continue;
+        operation->is_confirmed = true;
+        if (!stability_check_is_stored(disk, space, operation->dot))
+            return "an operation is confirmed before it is stored";
+    }
+    return NULL;
+}
+
+const char *stability_check_start(struct epidemic_oracle *oracle, const struct space *space,
+                                  const struct store_sim *disk, struct slice stored_record)
+{
+    struct stability_record record = {0};
+    const char *problem = NULL;
+    if (stability_decode(stored_record, space->baseline, &record) == ERR_OK)
+        problem = check_confirmed(oracle, &record.stable, disk, space->id);
+    stability_release(&record);
+    return problem;
+}
+
 const char *stability_check_step(struct epidemic_oracle *oracle, const struct space *space,
                                  const struct store_sim *disk, uint64_t retention_ms,
                                  uint64_t now_us)
 {
     for (uint32_t i = 0; i < oracle->count; i++) {
-        struct oracle_operation *operation = oracle->list[i];
+        const struct oracle_operation *operation = oracle->list[i];
         if (now_us < operation->written_us + retention_ms * FAST_CLOCK_US_PER_MS &&
             knowledge_has(&space->horizon, operation->dot))
             return "the horizon has passed an operation before the end of its retention period";
-        if (operation->is_confirmed || !knowledge_has(&space->stable, operation->dot))
-            continue;
-        operation->is_confirmed = true;
-        if (!stability_check_is_stored(disk, space->id, operation->dot))
-            return "an operation is confirmed before it is stored";
     }
-    return NULL;
+    return check_confirmed(oracle, &space->stable, disk, space->id);
 }

@@ -66,24 +66,31 @@ static void learn_id(struct optimistic_load *load)
         load->id = map->optimistic[0].id;
 }
 
+static void report_stability(const struct sim_node *node, const char *problem)
+{
+    if (problem != NULL)
+        cluster_sim_violation(node->cluster, "node %u: %s", node->index + 1, problem);
+}
+
 static void check_stability(struct optimistic_load *load, const struct sim_node *node,
                             const struct space *space)
 {
-    const char *problem =
-        stability_check_step(&load->oracle, space, node->data, load->keyspace.retention_ms,
-                             timeline_now_us(load->cluster->timeline));
-    if (problem != NULL)
-        cluster_sim_violation(load->cluster, "node %u: %s", node->index + 1, problem);
+    report_stability(node, stability_check_step(&load->oracle, space, node->data,
+                                                load->keyspace.retention_ms,
+                                                timeline_now_us(load->cluster->timeline)));
 }
 
-static void look(struct optimistic_load *load, const struct sim_node *node, struct space *space,
+static void look(struct optimistic_load *load, const struct sim_node *node, struct replica *replica,
                  bool even)
 {
+    struct space *space = &replica->space;
     struct epidemic_witness *witness = &load->witnesses[node->index];
     if (load->starts[node->index] != node->starts) {
         load->starts[node->index] = node->starts;
         epidemic_witness_on_start(&load->court, witness, node->index, space);
         witness->written = (struct dot){0};
+        report_stability(node, stability_check_start(&load->oracle, space, node->data,
+                                                     buf_slice(&replica->stability)));
         check_stability(load, node, space);
     }
     bool has_changed = space->revision != witness->revision;
@@ -139,7 +146,7 @@ static void watch(void *context, struct sim_node *node, bool even)
     // Suspend injected read errors and corruption while the checker reads the node's store.
     enum err reads_fail = store_sim_fail_reads(node->data, ERR_OK);
     store_sim_hide_damage(node->data, true);
-    look(load, node, &replica->space, even);
+    look(load, node, replica, even);
     store_sim_hide_damage(node->data, false);
     store_sim_fail_reads(node->data, reads_fail);
 }
