@@ -12,7 +12,7 @@ FUZZ_SECONDS ?= 60
 SOAK_SECONDS ?= 600
 JOBS ?= $(shell nproc)
 # The release that the upgrade test starts from.
-RELEASE := b76c10f0
+RELEASE := 75289f6e
 DEBIAN_RELEASES ?= bookworm trixie
 # These belong to root, so they are outside build/, which `make clean` removes.
 DEPLOYMENT_SYSTEMS ?= /var/tmp/brusio-deployment

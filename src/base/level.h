@@ -28,13 +28,14 @@ enum level {
     LEVEL_0_5,
     LEVEL_0_6,
     LEVEL_0_7,
+    LEVEL_0_8,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif
     LEVEL_END
 };
 
-#define LEVEL_OLDEST LEVEL_0_6
+#define LEVEL_OLDEST LEVEL_0_7
 #define LEVEL_OLDEST_ROAMING LEVEL_0_3
 #define LEVEL_KNOWN (LEVEL_END - 1)
 
