@@ -179,9 +179,8 @@ class AppendOnlyTest(test_redis.RedisTest):
         module = b"\x81" + bytes(range(1, 9))
         auxiliary, value, end = b"\xf7" + module + b"\x02\x02\x05\x04data\x00", b"\x07\x01k" + module + b"\x00", b"\xff"
         directory = self.write_parts(b"REDIS0009" + auxiliary + end + bytes(8), commands("INCR a"))
-        for options in ((), ("--ignore", "module_data")):
-            report = self.cluster.succeed("--json", "import", directory, "--replace", *options).json()
-            self.assertEqual((report["keys"], [each["code"] for each in report["warnings"]]), (1, ["module_data"]))
+        report = self.cluster.succeed("--json", "import", directory, "--replace").json()
+        self.assertEqual((report["keys"], [each["code"] for each in report["warnings"]]), (1, ["module_data"]))
         ran = self.cluster.command("import", self.write_parts(b"REDIS0009" + value + end + bytes(8)), "--replace")
         self.assertEqual((ran.status, "[module_value]" in ran.errors), (4, True), ran)
 

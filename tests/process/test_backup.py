@@ -8,6 +8,7 @@ import tempfile
 from typing import Any
 
 import cluster
+from test_endpoints import Stand
 
 KEYS = 400
 PAIRS = 8
@@ -107,6 +108,18 @@ class Backup(cluster.ClusterTest):
         finally:
             writers.stop()
         self.assertEqual(failures, [])
+
+    def test_a_backup_fails_if_a_proxy_does_not_know_a_route(self) -> None:
+        client = self.cluster.client(1)
+        for route in ("/v1/counters", "/v1/time-limit", "/v1/lineage", "/v1/registry"):
+            def forward(method: str, path: str, unknown: str = route) -> tuple[int, dict[str, Any]]:
+                answer = client.ask(method, path)
+                return (404, {"message": f"no route {path}"}) if path == unknown else (answer.status, answer.json())
+
+            with self.subTest(route=route), Stand(forward) as proxy:
+                ran = self.cluster.command("--endpoint", proxy.endpoint, "backup", self.path("saved"))
+                proxy.shutdown()
+                self.assertEqual((ran.status, os.listdir(self.scratch), proxy.asked[-1][1]), (1, [], route), ran)
 
     def test_a_damaged_file_is_refused_before_anything_is_written(self) -> None:
         self.make("good")

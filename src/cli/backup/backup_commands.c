@@ -123,8 +123,8 @@ static enum err back_up(struct session *session, struct backup *backup, struct c
     struct part_file file;
     enum err error = contents_find_complete(contents, session, wanted_keyspace(session), detail);
     if (error == ERR_OK)
-        error = cluster_settings_fetch(session, wanted_keyspace(session) == NULL, backup->omissions,
-                                       &backup->settings, detail);
+        error = cluster_settings_fetch(session, wanted_keyspace(session) == NULL, &backup->settings,
+                                       detail);
     if (error == ERR_OK)
         error = part_file_begin(&file, session->words[0], detail);
     if (error != ERR_OK)
@@ -142,13 +142,13 @@ static enum err back_up(struct session *session, struct backup *backup, struct c
     return error;
 }
 
-// Updates the node's metric for the last backup. A release before 0.3.0 has none.
+// Updates the node's metric for the last backup.
 static void record_backup(struct session *session)
 {
     struct errmsg detail = {0};
     enum err error =
         client_ask_json(&session->client, METHOD_POST, "/v1/last-backup", NULL, NULL, &detail);
-    if (error != ERR_OK && error != ERR_NOT_FOUND)
+    if (error != ERR_OK)
         fprintf(stderr,
                 "brusio: the backup is complete, but the node could not record its time: %s\n",
                 detail.text);

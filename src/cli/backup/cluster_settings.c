@@ -24,8 +24,8 @@ enum {
 
 bool cluster_settings_is_refusal(enum err error)
 {
-    return error == ERR_NOT_FOUND || error == ERR_NOT_YET || error == ERR_DENIED ||
-           error == ERR_FORBIDDEN || error == ERR_INVALID;
+    return error == ERR_NOT_YET || error == ERR_DENIED || error == ERR_FORBIDDEN ||
+           error == ERR_INVALID;
 }
 
 // Copies the member `name` of the response to GET `path` into `settings`.
@@ -78,43 +78,36 @@ static enum err fetch_lineage(struct client *client, json_t *settings, struct er
     if (error == ERR_OK)
         json_object_set(settings, "lineage", answer);
     json_decref(answer);
-    return error == ERR_NOT_FOUND ? ERR_OK : error; // a release before 0.4.0
+    return error;
 }
 
-static enum err fetch_whole(struct session *session, json_t *omissions, json_t *settings,
-                            struct errmsg *detail)
+static enum err fetch_whole(struct session *session, json_t *settings, struct errmsg *detail)
 {
     struct client *client = &session->client;
     json_t *state = NULL;
     enum err error = fetch(client, "/v1/counters", "next_keyspace_id", settings, detail);
-    // ERR_NOT_FOUND is not a failure: an older server has no /v1/counters.
-    if (error == ERR_OK || error == ERR_NOT_FOUND)
+    if (error == ERR_OK)
         error = fetch(client, "/v1/lease", "lease_ms", settings, detail);
-    if (error == ERR_OK) {
+    if (error == ERR_OK)
         error = fetch(client, "/v1/time-limit", "time_limit_ms", settings, detail);
-        error = error == ERR_NOT_FOUND ? ERR_OK : error; // release 0.1.0 has no time limit
-    }
     if (error == ERR_OK)
         error = fetch_tokens(client, settings, detail);
     if (error == ERR_OK)
         error = fetch_lineage(client, settings, detail);
-    const json_t *first = json_array_get(json_object_get(settings, "tokens"), 0);
-    if (first != NULL && !members_have(first, "sha256"))
-        omissions_add(omissions, "named tokens: the server runs a release that cannot export them");
     if (error == ERR_OK && session->signed_family != NULL)
         error = session->signed_family->save_state(client, &state, detail);
     json_object_set_new(settings, "application", state);
     return error;
 }
 
-enum err cluster_settings_fetch(struct session *session, bool is_whole, json_t *omissions,
-                                json_t **settings, struct errmsg *detail)
+enum err cluster_settings_fetch(struct session *session, bool is_whole, json_t **settings,
+                                struct errmsg *detail)
 {
     *settings = json_object();
     members_put(*settings, "whole", json_boolean(is_whole));
     members_put(*settings, "time", members_new_time((uint64_t)time(NULL) * 1000));
     enum err error = fetch_identity(&session->client, *settings, detail);
-    return error == ERR_OK && is_whole ? fetch_whole(session, omissions, *settings, detail) : error;
+    return error == ERR_OK && is_whole ? fetch_whole(session, *settings, detail) : error;
 }
 
 // --- restoring
@@ -126,8 +119,7 @@ enum err cluster_settings_raise(struct client *client, const char *counter, uint
     members_put_number(body, counter, value);
     enum err error = client_ask_json(client, METHOD_POST, "/v1/counters", body, NULL, detail);
     json_decref(body);
-    return error == ERR_NOT_FOUND ? errmsg_set(detail, error, "the server runs an older release")
-                                  : error;
+    return error;
 }
 
 // Returns the epoch of the node's cluster map, or 0 if the node does not reply.

@@ -2,7 +2,7 @@
 // length.
 //
 // The settings are a JSON object. Every backup has "cluster" (the cluster id), "epoch" and "whole".
-// From 0.5.0 on, it also has "time", at which it began, and the cluster's "release".
+// A stored backup can lack "time", at which it began, and the cluster's "release".
 // A backup of the whole cluster also has "next_keyspace_id", "lease_ms", "time_limit_ms", "tokens"
 // (with their hashes), "lineage" (the response of /v1/lineage) and "application" (signed_family.h).
 //
@@ -19,11 +19,9 @@
 #include "cli/backup/restore.h"
 
 // Fetches the settings to save in a backup, including the cluster-wide ones if `is_whole`. The
-// caller owns `*settings`, even after an error. Settings that the server cannot provide are listed
-// in `omissions`.
+// caller owns `*settings`, even after an error.
 WARN_UNUSED enum err cluster_settings_fetch(struct session *session, bool is_whole,
-                                            json_t *omissions, json_t **settings,
-                                            struct errmsg *detail);
+                                            json_t **settings, struct errmsg *detail);
 
 // Restores the cluster map's epoch, the lease length and the API tokens. Call it after the
 // keyspaces exist and before any key is written. Appends the names of the restored tokens to
@@ -35,7 +33,7 @@ WARN_UNUSED enum err cluster_settings_restore(struct restore *restore, json_t *t
 WARN_UNUSED enum err cluster_settings_raise(struct client *client, const char *counter,
                                             uint64_t value, struct errmsg *detail);
 
-// Whether an error means that the server lacks a feature or that the API token lacks a permission.
+// Whether an error means that the cluster rejects a setting, or that the token lacks a permission.
 bool cluster_settings_is_refusal(enum err error);
 
 #endif

@@ -24,7 +24,7 @@ void convergence_release(struct convergence *convergence);
 
 // Waits until the session's node has all optimistic writes that the running members have now, and
 // keeps the session at that node. Fails if the node makes no progress. Sets `has_caught_up` to
-// false without an error at a roaming peer, at a release before 0.5.0, and without an admin token.
+// false without an error at a roaming peer, and without an admin token.
 WARN_UNUSED enum err convergence_catch_up(struct session *session, bool *has_caught_up,
                                           struct errmsg *detail);
 

@@ -240,7 +240,6 @@ static enum err export_keys(void *context, struct client *client, const struct w
     struct cursor keys = remaining_keys(job);
     struct cursor unread = keys;
     struct buf entries;
-    bool has_route = true;
     enum err error = ERR_OK;
     // Read from the node that listed the keys: in an optimistic keyspace, other nodes may not have
     // them yet.
@@ -251,7 +250,7 @@ static enum err export_keys(void *context, struct client *client, const struct w
     buf_init(&entries, SIZE_MAX);
     for (unread = keys; error == ERR_OK && cursor_left(&unread) > 0; buf_release(&entries)) {
         keys = unread;
-        error = values_read(client, dump->keyspace, &unread, &has_route, &entries, detail);
+        error = values_read(client, dump->keyspace, &unread, &entries, detail);
         if (error == ERR_OK)
             error = export_values(dump, client, buf_slice(&entries), &keys, detail);
     }

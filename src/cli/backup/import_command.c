@@ -312,7 +312,7 @@ static enum err write_import_batch(void *context, struct client *client,
     uint64_t written = 0;
     const char *keyspace = import->is_snapshot ? import->databases->keyspaces[job->number]
                                                : session_keyspace(import->session);
-    enum err error = batch_write(client, keyspace, job, &written, detail);
+    enum err error = kv_put_many(client, keyspace, buf_slice(&job->value), &written, detail);
     if (error == ERR_OK)
         import->written += written;
     // The first pass over the file has validated everything except duplicates within a collection,

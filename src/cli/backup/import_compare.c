@@ -30,7 +30,6 @@ struct import_compare {
     struct buf keys;
     struct expected expected[VALUES_KEYS_MAX];
     size_t count;
-    bool has_route; // see values_read
 };
 
 // --- digests, whose sum over a key's entries does not depend on the division into chunks
@@ -140,8 +139,11 @@ static enum err check_queued(struct import_compare *compare, struct errmsg *deta
     while (error == ERR_OK && cursor_left(&unread) > 0) {
         struct buf entries;
         buf_init(&entries, SIZE_MAX);
-        error = values_read(compare->client, compare->keyspace, &unread, &compare->has_route,
-                            &entries, detail);
+        error = values_read(compare->client, compare->keyspace, &unread, &entries, detail);
+        if (error == ERR_NOT_FOUND) { // a missing keyspace has none of the keys
+            (void)cursor_bytes(&unread, cursor_left(&unread));
+            error = ERR_OK;
+        }
         while (error == ERR_OK && unchecked.next < unread.next) {
             struct slice key = cursor_counted(&unchecked);
             struct stored stored = {0};
@@ -152,7 +154,6 @@ static enum err check_queued(struct import_compare *compare, struct errmsg *deta
     }
     buf_clear(&compare->keys);
     compare->count = 0;
-    compare->has_route = true; // a missing keyspace also causes a 404 reply
     return error;
 }
 
@@ -219,10 +220,8 @@ struct import_compare *import_compare_new(struct client *client, struct key_repo
                                           bool has_inexact_times)
 {
     struct import_compare *compare = memory_new(sizeof *compare);
-    *compare = (struct import_compare){.client = client,
-                                       .report = report,
-                                       .tolerance_ms = has_inexact_times ? INEXACT_MS : 0,
-                                       .has_route = true};
+    *compare = (struct import_compare){
+        .client = client, .report = report, .tolerance_ms = has_inexact_times ? INEXACT_MS : 0};
     element_decoder_init(&compare->input_stream);
     element_decoder_init(&compare->stored_stream);
     buf_init(&compare->hashes, SIZE_MAX);

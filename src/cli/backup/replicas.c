@@ -108,12 +108,13 @@ static enum err save_from_any(struct backup_file *file, struct session *session,
         struct client other = *holder;
         error = save(file, &other, name, conflicts, detail);
     }
-    if (!cluster_settings_is_refusal(error) || needs_replica(content))
+    // A channel that no member stores has no replica, and only an admin token may read one.
+    bool is_absent = error == ERR_NOT_FOUND && (content == NULL || content->digest.count == 0);
+    if ((!is_absent && error != ERR_FORBIDDEN) || needs_replica(content))
         return error;
     if (conflicts > 0)
         omissions_add(omissions,
-                      "the losing versions of %" PRIu64
-                      " keys in '%s': they need an admin token and a server of release 0.4.0",
+                      "the losing versions of %" PRIu64 " keys in '%s': they need an admin token",
                       conflicts, name);
     return ERR_OK;
 }
@@ -163,9 +164,10 @@ static enum err restore_replica(void *context, const json_t *header, FILE *bundl
     enum err error = import(&restore->session->client, name, bundle, detail);
     if (content != NULL)
         content->has_replica = error == ERR_OK;
-    // A channel is foreign if it was deleted and created again during the backup.
+    // A channel that was deleted during the backup is missing, or foreign if it was created again.
+    bool is_deleted = error == ERR_NOT_FOUND || error == ERR_FOREIGN;
     if (needs_replica(content) ||
-        (error != ERR_EXISTS && error != ERR_FOREIGN && !cluster_settings_is_refusal(error)))
+        (error != ERR_EXISTS && !is_deleted && !cluster_settings_is_refusal(error)))
         return error;
     if (restore->keeps_lineage)
         omissions_add(restore->omissions, "the history of '%s': %s", name, detail->text);

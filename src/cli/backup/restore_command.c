@@ -88,7 +88,7 @@ static enum err restore_by_keyspace(struct restore_plan *plan, struct outcome *o
     if (error == ERR_OK && restore->rejected > 0)
         return errmsg_set(detail, ERR_INVALID,
                           "restored %" PRIu64 " keys, but the cluster rejected %" PRIu64
-                          " signed items; if a member runs an older release, upgrade it and "
+                          " signed items; remove the causes that are listed above, and "
                           "restore again with --replace",
                           restore->keys, restore->rejected);
     return error;

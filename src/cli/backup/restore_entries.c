@@ -70,11 +70,7 @@ static enum err write_absent(struct client *client, const char *keyspace, struct
     snapshot_entries_append_if_absent(&body, entries);
     enum err error = kv_put_many(client, keyspace, buf_slice(&body), written, detail);
     buf_release(&body);
-    if (error != ERR_INVALID)
-        return error;
-    const struct errmsg why = *detail;
-    return errmsg_set(detail, error, "%.250s (--if-absent needs release 0.5.0 on all nodes)",
-                      why.text);
+    return error;
 }
 
 // Runs on a worker thread. The job's number is the index of the keyspace in the backup.
@@ -86,7 +82,7 @@ static enum err write_batch(void *context, struct client *client, const struct w
     const char *keyspace = writer->restore->destinations[job->number];
     enum err error = options_have(&writer->restore->session->options, OPTION_IF_ABSENT)
                          ? write_absent(client, keyspace, buf_slice(&job->value), &written, detail)
-                         : batch_write(client, keyspace, job, &written, detail);
+                         : kv_put_many(client, keyspace, buf_slice(&job->value), &written, detail);
     count_keys(writer, error == ERR_OK ? written : 0);
     // ERR_NOT_FOUND is temporary: the node may not have the cluster map with the new keyspace yet.
     return error == ERR_NOT_FOUND ? ERR_RETRY : error;

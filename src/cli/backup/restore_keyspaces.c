@@ -117,7 +117,8 @@ static enum err check_cluster_empty(struct plan *plan, struct errmsg *detail)
         json_decref(channels);
     }
     plan->restore->is_cluster_empty = error == ERR_OK && !holds;
-    return cluster_settings_is_refusal(error) ? ERR_OK : error;
+    // ERR_NOT_FOUND means that a keyspace was deleted meanwhile, so the cluster is in use.
+    return error == ERR_NOT_FOUND || cluster_settings_is_refusal(error) ? ERR_OK : error;
 }
 
 // Returns the keyspace to create for `content`. For a channel, this is the parent keyspace. A
@@ -295,22 +296,16 @@ static enum err apply(struct plan *plan, const struct needed *needed, struct err
     return cluster_settings_is_refusal(error) ? ERR_OK : error;
 }
 
-// Returns the id that the next new keyspace will get. An older server does not report it, so the
-// fallback is the highest id in use plus one.
-static uint64_t next_id(struct plan *plan)
+// Fetches the id that the next new keyspace will get. It is 0 for a scoped token, which can neither
+// read the id nor create a keyspace.
+static enum err fetch_next_id(struct plan *plan, uint64_t *next, struct errmsg *detail)
 {
-    struct errmsg ignored;
     json_t *answer = NULL;
-    uint64_t next = 0;
-    if (client_ask_json(plan->client, METHOD_GET, "/v1/counters", NULL, &answer, &ignored) ==
-        ERR_OK)
-        next = members_number(answer, "next_keyspace_id");
+    enum err error =
+        client_ask_json(plan->client, METHOD_GET, "/v1/counters", NULL, &answer, detail);
+    *next = members_number(answer, "next_keyspace_id");
     json_decref(answer);
-    for (size_t i = 0; i < json_array_size(plan->existing); i++) {
-        uint64_t id = members_number(json_array_get(plan->existing, i), "id");
-        next = id >= next ? id + 1 : next;
-    }
-    return next;
+    return error == ERR_FORBIDDEN ? ERR_OK : error;
 }
 
 static enum err skip_ids(struct plan *plan, uint64_t *next, uint64_t id, struct errmsg *detail)
@@ -330,8 +325,8 @@ static enum err skip_ids(struct plan *plan, uint64_t *next, uint64_t id, struct 
 static enum err apply_all(struct plan *plan, struct errmsg *detail)
 {
     const struct restore *restore = plan->restore;
-    uint64_t next = next_id(plan);
-    enum err error = ERR_OK;
+    uint64_t next;
+    enum err error = fetch_next_id(plan, &next, detail);
     size_t first_kept = 0;
     while (first_kept < plan->count && plan->needed[first_kept].id < next)
         first_kept++;

@@ -70,7 +70,7 @@ enum err restore_lineage_begin(struct restore *restore, struct errmsg *detail)
         omissions_add(restore->omissions,
                       "the identity of the optimistic keyspaces, so existing roaming peers cannot "
                       "join this cluster: %s",
-                      error == ERR_NOT_FOUND ? "the server runs an older release" : detail->text);
+                      detail->text);
     return ERR_OK;
 }
 

@@ -88,7 +88,7 @@ static bool get_number(const json_t *object, const char *name, uint64_t least, u
     return true;
 }
 
-// A port that a file of an older release does not name.
+// Reads a port that a stored file can lack, which is then 0.
 static bool get_new_port(const json_t *object, const char *name, unsigned *port)
 {
     uint64_t number = 0;

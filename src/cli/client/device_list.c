@@ -40,8 +40,8 @@ void device_list_warn(struct client *client, const char *keyspace)
     json_t *devices = NULL;
     size_t count = 0;
     enum err error = device_list_fetch(client, keyspace, &devices, &detail);
-    // An older release lacks the route, and the command itself reports a missing permission.
-    if (error != ERR_OK && error != ERR_NOT_FOUND && error != ERR_FORBIDDEN && error != ERR_DENIED)
+    // The command itself reports a missing permission.
+    if (error != ERR_OK && error != ERR_FORBIDDEN && error != ERR_DENIED)
         fprintf(stderr, "cannot list the devices that may hold unsent writes: %s\n", detail.text);
     for (size_t i = 0; i < json_array_size(devices); i++) {
         const json_t *device = json_array_get(devices, i);

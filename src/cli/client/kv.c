@@ -245,20 +245,6 @@ enum err kv_conflicts(struct client *client, const char *keyspace, const char *p
     return e;
 }
 
-static enum err check_page(const struct kv_range *range, const json_t *page, struct errmsg *detail)
-{
-    bool must_be_sorted = range->start != NULL || range->end != NULL || range->delimiter != NULL ||
-                          range->with_values;
-    if (!json_is_array(json_object_get(page, "keys")))
-        return errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of keys");
-    // An older release ignores the parameters that it does not know.
-    if (must_be_sorted && !json_is_true(json_object_get(page, "sorted")))
-        return errmsg_set(detail, ERR_NOT_YET,
-                          "the server runs an older release that does not support --start, --end, "
-                          "--delimiter or --values");
-    return ERR_OK;
-}
-
 enum err kv_list(struct client *client, const char *keyspace, const struct kv_range *range,
                  uint64_t limit, const char *cursor, json_t **page, struct errmsg *detail)
 {
@@ -275,8 +261,8 @@ enum err kv_list(struct client *client, const char *keyspace, const struct kv_ra
     enum err e = end_path(&path, detail);
     if (e == ERR_OK)
         e = client_ask_json(client, METHOD_GET, (const char *)path.bytes, NULL, page, detail);
-    if (e == ERR_OK)
-        e = check_page(range, *page, detail);
+    if (e == ERR_OK && !json_is_array(json_object_get(*page, "keys")))
+        e = errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of keys");
     if (e != ERR_OK) {
         json_decref(*page);
         *page = NULL;

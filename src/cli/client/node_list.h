@@ -57,7 +57,7 @@ struct node_list {
     char cut_off_since[NODE_TIME_BYTES]; // "" when not told
     bool is_halted;                      // after a missed rollback
     char warning[NODE_WARNING_BYTES];    // "" if there is none
-    json_t *problems;                    // owned; NULL with an older server
+    json_t *problems;                    // owned
     size_t count;
     struct node_entry *entries; // owned
 };

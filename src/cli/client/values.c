@@ -1,9 +1,6 @@
 #include "cli/client/values.h"
 
 #include "base/percent.h"
-#include "base/utc_time.h"
-#include "cli/client/kv.h"
-#include "model/snapshot_entry.h"
 
 // Stop adding keys once the URL path is this long. Proxies commonly limit a request line to 8 KiB.
 enum { PATH_BYTES_FULL = 4096 };
@@ -22,8 +19,8 @@ static size_t append_path(struct buf *path, const char *keyspace, struct cursor 
     return count;
 }
 
-static enum err read_many(struct client *client, const char *keyspace, struct cursor *keys,
-                          struct buf *entries, struct errmsg *detail)
+enum err values_read(struct client *client, const char *keyspace, struct cursor *keys,
+                     struct buf *entries, struct errmsg *detail)
 {
     struct buf path;
     struct answer answer;
@@ -46,36 +43,6 @@ static enum err read_many(struct client *client, const char *keyspace, struct cu
     answer_release(&answer);
     buf_release(&path);
     return error;
-}
-
-static enum err read_one(struct client *client, const char *keyspace, struct cursor *keys,
-                         struct buf *entries, struct errmsg *detail)
-{
-    struct answer answer;
-    struct cursor rest = *keys;
-    struct snapshot_entry entry = {.key = cursor_counted(&rest)};
-    answer_init(&answer);
-    enum err error = kv_get(client, keyspace, entry.key, NULL, &answer, detail);
-    if (error == ERR_OK) {
-        entry.value = buf_slice(&answer.body);
-        if (utc_time_parse(slice_of_text(answer.expires), &entry.expiry_ms) != ERR_OK)
-            entry.expiry_ms = 0; // the header is absent if the key does not expire
-        snapshot_entry_append(entries, &entry);
-    }
-    answer_release(&answer);
-    if (error != ERR_OK && error != ERR_NOT_FOUND)
-        return error;
-    *keys = rest;
-    return ERR_OK;
-}
-
-enum err values_read(struct client *client, const char *keyspace, struct cursor *keys,
-                     bool *has_route, struct buf *entries, struct errmsg *detail)
-{
-    enum err error =
-        *has_route ? read_many(client, keyspace, keys, entries, detail) : ERR_NOT_FOUND;
-    *has_route = error != ERR_NOT_FOUND;
-    return *has_route ? error : read_one(client, keyspace, keys, entries, detail);
 }
 
 enum err values_read_page(struct client *client, const char *keyspace, struct slice key,

@@ -13,12 +13,9 @@ enum { VALUES_TYPE_OMITTED = 255 };
 // Reads the values of one or more keys from the front of `keys`, and advances `keys` past them. The
 // keys are encoded by buf_append_counted. `entries` must be empty, and receives the entries (see
 // snapshot_entry_append) of each key that exists, or one of type VALUES_TYPE_OMITTED. After an
-// error, `keys` and `entries` are unchanged.
-//
-// Older servers lack /v1/values. The caller initializes `*has_route` to true. After a 404 reply it
-// becomes false, and each call then reads a single key.
+// error, `keys` and `entries` are unchanged. Returns ERR_NOT_FOUND if the keyspace is missing.
 WARN_UNUSED enum err values_read(struct client *client, const char *keyspace, struct cursor *keys,
-                                 bool *has_route, struct buf *entries, struct errmsg *detail);
+                                 struct buf *entries, struct errmsg *detail);
 
 // Reads one page of a key of any type and length in a strong keyspace, and appends its entries to
 // `entries`. `cursor` is empty for the first page, and is empty again after the last. Returns

@@ -54,8 +54,6 @@ static enum err compact_through(struct session *session, struct client *client, 
     out->before_bytes = members_number(status, "disk_bytes");
     json_decref(status);
     status = NULL;
-    if (error == ERR_NOT_FOUND)
-        error = errmsg_set(detail, ERR_NOT_YET, "it runs an older release; upgrade it first");
     if (error == ERR_OK)
         error = client_ask_json(client, METHOD_POST, COMPACTION_PATH, NULL, &status, detail);
     if (error == ERR_OK)

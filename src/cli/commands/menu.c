@@ -305,7 +305,7 @@ static void print_choices(const struct menu *menu)
 // Runs one choice. Returns false to leave the menu.
 static bool run_choice(struct menu *menu, const char *choice)
 {
-    // The number after the last choice also quits, as it does in earlier releases.
+    // The number after the last choice also quits.
     const size_t count = CHOICE_COUNT + menu->added_count;
     uint64_t number = 0;
     bool is_number = number_parse(choice, 1, count + 1, &number);

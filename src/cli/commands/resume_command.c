@@ -105,7 +105,7 @@ static enum err show_lost(struct session *session, json_t **lost, struct errmsg 
     bool is_dry_run = options_have(&session->options, OPTION_DRY_RUN);
     json_t *devices = NULL;
     enum err e = keyspace_lost_decisions(&session->client, session->words[0], NULL, lost, detail);
-    // An older release lacks the route, and resuming reports a wrong keyspace itself.
+    // Resuming reports a wrong keyspace itself.
     if (e != ERR_OK)
         return !is_dry_run && (e == ERR_NOT_FOUND || e == ERR_INVALID) ? ERR_OK : e;
     if (json_is_true(json_object_get(*lost, "paused")) ||

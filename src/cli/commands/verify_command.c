@@ -152,8 +152,6 @@ static enum err verify_node(struct session *session, const struct node_list *lis
     if (error != ERR_OK)
         return error;
     error = client_ask_json(&client, METHOD_POST, SCRUB_PATH, NULL, &start, detail);
-    if (error == ERR_NOT_FOUND)
-        error = errmsg_set(detail, ERR_NOT_YET, "it runs an older release; upgrade it first");
     if (error == ERR_OK)
         error = await_end(session, &client, start, &status, detail);
     const char *directory = session->options.text[OPTION_SAVE_COPIES];

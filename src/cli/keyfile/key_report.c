@@ -101,7 +101,7 @@ bool key_warning_parse_differences(const char *codes, uint64_t *kinds)
         for (unsigned kind = 0; kind < KEY_WARNING_KINDS; kind++)
             if (is_difference[kind] && slice_equal(code, slice_of_text(texts[kind].code)))
                 named |= UINT64_C(1) << kind;
-        if (named == 0 && !slice_equal(code, slice_of_text(texts[KEY_WARNING_MODULE_DATA].code)))
+        if (named == 0)
             return false;
         *kinds |= named;
         codes += code.length + (codes[code.length] == ',');

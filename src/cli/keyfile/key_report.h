@@ -112,7 +112,7 @@ void key_report_key(struct key_report *report, enum key_warning_kind kind, struc
 void key_report_merge(struct key_report *report, const struct key_report *from);
 
 // Parses a list of codes such as "too_large,extra" into a set with one bit for each kind. Returns
-// false if one is not the code of a difference. "module_data" was one until 0.6.0, and adds no bit.
+// false if one is not the code of a difference.
 bool key_warning_parse_differences(const char *codes, uint64_t *kinds);
 // Counts what a copy of Redis lacks or has in addition, except for the kinds in `ignored`.
 uint64_t key_warning_differences(const struct key_warning *warning, uint64_t ignored);

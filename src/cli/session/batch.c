@@ -5,13 +5,11 @@
 
 #include <time.h>
 
-enum { ENTRIES_MAX = 512, FULL_BYTES = 1 << 18, ENTRY_BYTES = 1024 };
+enum { ENTRIES_MAX = 512, FULL_BYTES = 1 << 18 };
 
 #define BATCH_BYTES_MAX (FULL_BYTES + VALUE_BYTES_MAX + SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX)
 // A value larger than this is sent in a request of its own.
 #define ALONE_BYTES (1u << 20)
-// A batch of entries larger than this may exceed the request body limit of older servers.
-#define LARGE_BYTES (VALUE_BYTES_MAX - ENTRY_BYTES)
 
 void batch_init(struct batch *batch, struct worker_pool *pool)
 {
@@ -107,21 +105,6 @@ enum err batch_write_one(struct client *client, const char *keyspace, struct sli
     return *written == 0 ? ERR_OK
                          : kv_put_for(client, keyspace, entry.key, entry.value, ttl_s, condition,
                                       &outcome, detail);
-}
-
-enum err batch_write(struct client *client, const char *keyspace, const struct worker_job *job,
-                     uint64_t *written, struct errmsg *detail)
-{
-    struct slice bytes = buf_slice(&job->value);
-    enum err error = kv_put_many(client, keyspace, bytes, written, detail);
-    // An older server rejects a batch with a value near the size limit. Fall back to a single PUT,
-    // which rounds the expiry to seconds.
-    struct cursor in = cursor_of(bytes);
-    struct snapshot_entry entry;
-    bool is_string = snapshot_entry_next(&in, &entry) && entry.type == VALUE_STRING;
-    return error == ERR_TOO_LARGE && bytes.length > LARGE_BYTES && is_string
-               ? batch_write_one(client, keyspace, bytes, NULL, written, detail)
-               : error;
 }
 
 enum err batch_delete(struct client *client, const char *keyspace, struct slice key,

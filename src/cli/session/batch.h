@@ -35,12 +35,6 @@ WARN_UNUSED enum err batch_write_one(struct client *client, const char *keyspace
                                      struct slice bytes, const struct kv_condition *condition,
                                      uint64_t *written, struct errmsg *detail);
 
-// Writes the entries of a worker pool job, on a worker thread. Sets `written` to the number of keys
-// written, which excludes expired keys.
-WARN_UNUSED enum err batch_write(struct client *client, const char *keyspace,
-                                 const struct worker_job *job, uint64_t *written,
-                                 struct errmsg *detail);
-
 // Deletes a key that a listing returned. Unlike kv_delete, it accepts empty and long keys, which
 // cannot be part of a URL.
 WARN_UNUSED enum err batch_delete(struct client *client, const char *keyspace, struct slice key,

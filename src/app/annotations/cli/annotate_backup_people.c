@@ -43,7 +43,7 @@ enum err annotate_backup_save_people(struct client *client, json_t *state, struc
     if (json_array_size(batches) > 0)
         json_object_set(state, "registry", batches);
     json_decref(batches);
-    return error == ERR_NOT_FOUND ? ERR_OK : error; // older servers lack this route
+    return error;
 }
 
 static bool is_unchanged(struct client *client, const json_t *saved)
@@ -61,11 +61,6 @@ static enum err send_batch(struct client *client, const char *batch, json_t *his
 {
     json_t *body = json_pack("{ss*,sO*}", "batch", batch, "history", history);
     enum err error = client_ask_json(client, METHOD_POST, REGISTRY_PATH, body, NULL, why);
-    // A server of release 0.2.0 rejects the history.
-    if (error == ERR_INVALID && json_object_del(body, "history") == 0)
-        error = batch == NULL
-                    ? ERR_OK
-                    : client_ask_json(client, METHOD_POST, REGISTRY_PATH, body, NULL, why);
     json_decref(body);
     return error;
 }

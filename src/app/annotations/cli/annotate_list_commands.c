@@ -175,9 +175,7 @@ static enum err list(struct session *session, struct listing *listing, struct er
     // The server has an index for links.
     if (listing->left <= PAGE_ITEMS || options_have(&session->options, OPTION_LINK))
         return list_pages(session, listing, detail);
-    enum err e = list_sorted_locally(session, listing, detail);
-    // An older node rejects "scan" as an invalid annotation id.
-    return e == ERR_INVALID ? list_pages(session, listing, detail) : e;
+    return list_sorted_locally(session, listing, detail);
 }
 
 enum exit_code annotate_ls_command(struct session *session)

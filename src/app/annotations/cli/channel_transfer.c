@@ -73,9 +73,8 @@ enum err channel_for_each_stored(struct client *client, const char *channel, cha
     bool has_begun = false;
     enum err e = download_channel(client, "/v1/annotations/export?hidden=true", channel, visit,
                                   context, &has_begun, detail);
-    // Retry without "hidden=true" if the first request is rejected. Older servers do not know that
-    // argument, and some tokens may not read hidden annotations.
-    bool is_refused = !has_begun && (e == ERR_INVALID || e == ERR_FORBIDDEN);
+    // Only some tokens may read hidden annotations.
+    bool is_refused = !has_begun && e == ERR_FORBIDDEN;
     return is_refused ? channel_for_each(client, channel, visit, context, detail) : e;
 }
 

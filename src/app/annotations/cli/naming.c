@@ -179,7 +179,7 @@ static void add_authors(json_t *authors, const json_t *page)
 }
 
 // Adds the authors that GET `path` lists. Ignores errors other than network errors and timeouts,
-// because the token may lack permission or an older server may lack the route.
+// because the token may lack permission.
 static enum err add_optional(struct client *client, const char *path, json_t *authors,
                              struct errmsg *detail)
 {

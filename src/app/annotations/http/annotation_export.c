@@ -19,9 +19,7 @@ enum {
     // less than this much, and a character of its texts at most two.
     PAGE_BYTES = 900 << 10,
     ITEM_BYTES = 1 << 10,
-    // Cursors of earlier releases end before the total.
-    PLACE_WITHOUT_TOTAL_BYTES = 8 + 2 + ANNOTATION_KEY_BYTES,
-    PLACE_BYTES = PLACE_WITHOUT_TOTAL_BYTES + 8,
+    PLACE_BYTES = 8 + 2 + ANNOTATION_KEY_BYTES + 8,
     PATH_BYTES_MAX = 512,
 };
 
@@ -154,14 +152,13 @@ static bool take_cursor(struct exchange *exchange, struct place *out)
     struct slice text = exchange_argument(exchange, "cursor");
     if (text.bytes == NULL)
         return true;
-    if (base64url_decode(text, bytes, sizeof bytes, &length) == ERR_OK &&
-        (length == PLACE_BYTES || length == PLACE_WITHOUT_TOTAL_BYTES)) {
+    if (base64url_decode(text, bytes, sizeof bytes, &length) == ERR_OK && length == PLACE_BYTES) {
         struct cursor in = cursor_of(slice_of(bytes, length));
         out->start = cursor_u64_be(&in);
         out->slot = cursor_u16_be(&in);
         out->key_length = ANNOTATION_KEY_BYTES;
         memcpy(out->key, cursor_bytes(&in, ANNOTATION_KEY_BYTES).bytes, ANNOTATION_KEY_BYTES);
-        out->total = cursor_left(&in) > 0 ? cursor_u64_be(&in) : 0;
+        out->total = cursor_u64_be(&in);
         if (out->start > 0 && out->slot < SLOTS)
             return true;
     }

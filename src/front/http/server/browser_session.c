@@ -38,12 +38,13 @@ static void browser_session_name_of(const struct front *front, const struct clus
     snprintf(name, NAME_BYTES, NAME_START "%08" PRIx64, map->cluster.high >> 32);
 }
 
-// A portable cookie depends only on its personal token, which a restore preserves.
+// A person's cookie is portable: it depends only on the personal token, which a restore preserves.
 static void value_of(struct slice token, const struct cluster_map *map, const struct access *access,
-                     bool is_portable, uint64_t end_s, char value[VALUE_BYTES])
+                     uint64_t end_s, char value[VALUE_BYTES])
 {
     const struct permit *permit = &access->permit;
     bool is_named = permit->name[0] != '\0';
+    bool is_portable = access->is_personal;
     struct cluster_id cluster = is_portable ? (struct cluster_id){0} : map->cluster;
     struct buf message;
     struct buf text;
@@ -115,10 +116,7 @@ static enum err check_cookie(const struct exchange *exchange, const struct clust
     enum err error = find_browser_session_access(exchange->front, given, &claimed);
     if (error != ERR_OK)
         return error;
-    value_of(exchange->front->token, map, &claimed, claimed.is_personal, end_s, expected);
-    // Release 0.2.0 gave people cookies that are not portable.
-    if (!mac_text_equal(given, slice_of_text(expected)))
-        value_of(exchange->front->token, map, &claimed, false, end_s, expected);
+    value_of(exchange->front->token, map, &claimed, end_s, expected);
     if (!mac_text_equal(given, slice_of_text(expected)))
         return ERR_NOT_FOUND;
     *out = claimed;
@@ -197,7 +195,7 @@ uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_m
 {
     char value[VALUE_BYTES];
     uint64_t end_s = wall_s(exchange) + SESSION_S;
-    value_of(exchange->front->token, map, access, access->is_personal, end_s, value);
+    value_of(exchange->front->token, map, access, end_s, value);
     set_cookie(exchange, map, value, SESSION_S);
     return end_s * 1000;
 }
