@@ -10,7 +10,7 @@ enum { OPTION_NAME, OPTION_LIST, OPTION_FLAG, OPTION_PORT, OPTION_FILE, OPTION_C
 
 static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_NAME] = SPEC_TEXT("the-name", "NAME", "a text"),
-    [OPTION_LIST] = SPEC_TEXT("list", "ITEM", "a list of texts"),
+    [OPTION_LIST] = SPEC_TEXT("list", "ITEM", "a list of texts", .is_list = true),
     [OPTION_FLAG] = SPEC_FLAG("flag", "a flag"),
     [OPTION_PORT] = SPEC_NUMBER("port", "[PORT]", 1, 9, "a value that may be left out"),
     [OPTION_FILE] = SPEC_TEXT("config", "FILE", "the file"),
@@ -21,7 +21,6 @@ static const struct settings_table table = {.specs = specs,
                                             .shared_count = OPTION_FILE,
                                             .config = OPTION_FILE,
                                             .alone = OPTION_COUNT,
-                                            .lists = 1 << OPTION_LIST,
                                             .program = "fuzz",
                                             .prefix = "FUZZ_SETTINGS_"};
 

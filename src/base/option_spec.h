@@ -29,40 +29,46 @@ struct option_spec {
     const char *help;       // description for --help; may have several lines
     uint64_t least;
     uint64_t most;
+    bool accepts_minus_one; // of a number: -1 is valid too, and is parsed to UINT64_MAX
+    // These apply only to the settings of a daemon (settings.h).
+    bool is_list;           // the option accepts several values
+    bool is_reloaded;       // a new value takes effect without a restart
+    uint64_t default_value; // of a number or a choice
+    const char *redis_name; // the directive of redis.conf with the same values and meaning, or NULL
 };
 
-// Initializers for table entries.
-#define SPEC_FLAG(option, sentence)                                                                \
+// Initializers for table entries. The help text may be followed by further designated members.
+#define SPEC_FLAG(option, ...)                                                                     \
     {                                                                                              \
-        .name = (option), .kind = OPTION_KIND_FLAG, .help = (sentence)                             \
+        .name = (option), .kind = OPTION_KIND_FLAG, .help = __VA_ARGS__                            \
     }
-#define SPEC_TEXT(option, value, sentence)                                                         \
+#define SPEC_TEXT(option, value, ...)                                                              \
     {                                                                                              \
-        .name = (option), .kind = OPTION_KIND_TEXT, .value_name = (value), .help = (sentence)      \
+        .name = (option), .kind = OPTION_KIND_TEXT, .value_name = (value), .help = __VA_ARGS__     \
     }
-#define SPEC_CHOICE(option, values, sentence)                                                      \
+#define SPEC_CHOICE(option, values, ...)                                                           \
     {                                                                                              \
-        .name = (option), .kind = OPTION_KIND_CHOICE, .value_name = (values), .help = (sentence)   \
+        .name = (option), .kind = OPTION_KIND_CHOICE, .value_name = (values), .help = __VA_ARGS__  \
     }
-#define SPEC_NUMBER(option, value, low, high, sentence)                                            \
+#define SPEC_NUMBER(option, value, low, high, ...)                                                 \
     {                                                                                              \
-        .name = (option), .kind = OPTION_KIND_NUMBER, .value_name = (value), .help = (sentence),   \
-        .least = (low), .most = (high)                                                             \
+        .name = (option), .kind = OPTION_KIND_NUMBER, .value_name = (value), .least = (low),       \
+        .most = (high), .help = __VA_ARGS__                                                        \
     }
-#define SPEC_BYTES(option, low, high, sentence)                                                    \
+#define SPEC_BYTES(option, low, high, ...)                                                         \
     {                                                                                              \
-        .name = (option), .kind = OPTION_KIND_BYTES, .value_name = "SIZE", .help = (sentence),     \
-        .least = (low), .most = (high)                                                             \
+        .name = (option), .kind = OPTION_KIND_BYTES, .value_name = "SIZE", .least = (low),         \
+        .most = (high), .help = __VA_ARGS__                                                        \
     }
-#define SPEC_SECONDS(option, low, high, sentence)                                                  \
+#define SPEC_SECONDS(option, low, high, ...)                                                       \
     {                                                                                              \
-        .name = (option), .kind = OPTION_KIND_SECONDS, .value_name = "TIME", .help = (sentence),   \
-        .least = (low), .most = (high)                                                             \
+        .name = (option), .kind = OPTION_KIND_SECONDS, .value_name = "TIME", .least = (low),       \
+        .most = (high), .help = __VA_ARGS__                                                        \
     }
-#define SPEC_MILLISECONDS(option, low, high, sentence)                                             \
+#define SPEC_MILLISECONDS(option, low, high, ...)                                                  \
     {                                                                                              \
-        .name = (option), .kind = OPTION_KIND_MILLISECONDS, .value_name = "TIME",                  \
-        .help = (sentence), .least = (low), .most = (high)                                         \
+        .name = (option), .kind = OPTION_KIND_MILLISECONDS, .value_name = "TIME", .least = (low),  \
+        .most = (high), .help = __VA_ARGS__                                                        \
     }
 
 // The column at which descriptions start in --help.

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-enum { OPTIONS_MAX = 128, LIST_OPTIONS_MAX = 64, NAME_BYTES_MAX = 64 };
+enum { OPTIONS_MAX = 128, NAME_BYTES_MAX = 64 };
 
 extern char **environ;
 
@@ -379,8 +379,7 @@ static bool add_from_file(struct settings *settings, struct setting setting)
 // value becomes a separate setting, as if the line had been repeated with that value.
 static bool read_values(struct settings *settings, struct setting setting, char *text)
 {
-    bool is_list =
-        setting.option < LIST_OPTIONS_MAX && (settings->table->lists >> setting.option & 1) != 0;
+    bool is_list = settings->table->specs[setting.option].is_list;
     text = skip_blanks(text);
     for (;;) {
         const char *start = text;

@@ -30,8 +30,7 @@ struct settings_table {
     // Options from this index on, such as --help, make the program ignore the environment and the
     // settings file.
     size_t alone;
-    uint64_t lists;      // bit mask of the options that accept several values
-    bool is_partial;     // the table has only some options, and all others are skipped
+    bool is_partial;     // unknown options are skipped, because another release may have them
     const char *program; // program name for messages
     const char *prefix;  // prefix of the environment variables, such as "BRUSIOD_"
 };

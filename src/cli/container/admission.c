@@ -9,7 +9,7 @@
 
 #define HOW_TO_OPEN "To admit clients without a password, set BRUSIOD_REDIS_NO_PASSWORD=yes"
 
-static bool is_turned_on(const struct settings *settings, enum node_setting flag)
+static bool is_turned_on(const struct settings *settings, enum setting_id flag)
 {
     const struct setting *setting;
     for (size_t at = 0; (setting = settings_next(settings, &at)) != NULL;)
@@ -23,8 +23,8 @@ static bool tag_opens(const struct redis_service *service, const struct settings
                       bool may_be_open)
 {
     struct slice secret = redis_images_find_unread_secret();
-    if (service->password != NULL || settings_mention(settings, NODE_REDIS_PASSWORD_FILE) ||
-        settings_mention(settings, NODE_REDIS_NO_PASSWORD))
+    if (service->password != NULL || settings_mention(settings, SETTING_REDIS_PASSWORD_FILE) ||
+        settings_mention(settings, SETTING_REDIS_NO_PASSWORD))
         return false;
     if (secret.length > 0)
         log_line(LOG_WARNING,
@@ -47,7 +47,7 @@ enum err admission_decide(const struct redis_service *service, const struct sett
     if (error != ERR_OK)
         return error;
     bool is_new = !volumes_is_used(volumes->node);
-    bool is_opened_by_user = is_turned_on(settings, NODE_REDIS_NO_PASSWORD);
+    bool is_opened_by_user = is_turned_on(settings, SETTING_REDIS_NO_PASSWORD);
     bool is_opened_by_tag =
         under_tag && tag_opens(service, settings, is_new || access(record, F_OK) == 0);
     *out = !is_opened_by_tag ? ADMIT_AS_SET : service->is_protected ? ADMIT_LOCAL : ADMIT_ALL;

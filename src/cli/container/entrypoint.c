@@ -170,8 +170,9 @@ static enum err translate(struct entrypoint *entry, struct errmsg *detail)
 
 static bool is_alone(const struct settings *settings)
 {
-    static const enum node_setting of_clusters[] = {NODE_LISTEN, NODE_ADVERTISE_PEER, NODE_JOIN,
-                                                    NODE_PEER,   NODE_GUEST,          NODE_BEACON};
+    static const enum setting_id of_clusters[] = {SETTING_LISTEN, SETTING_ADVERTISE_PEER,
+                                                  SETTING_JOIN,   SETTING_PEER,
+                                                  SETTING_GUEST,  SETTING_BEACON};
     for (size_t i = 0; i < sizeof of_clusters / sizeof *of_clusters; i++)
         if (settings_mention(settings, of_clusters[i]))
             return false;
@@ -189,9 +190,9 @@ static bool is_under_tag(const struct entrypoint *entry)
 static const char *find_redis_port(const struct entrypoint *entry, const struct settings *settings)
 {
     bool is_member =
-        !settings_mention(settings, NODE_PEER) && !settings_mention(settings, NODE_GUEST);
-    if (settings_mention(settings, NODE_REDIS))
-        return settings_value(settings, NODE_REDIS);
+        !settings_mention(settings, SETTING_PEER) && !settings_mention(settings, SETTING_GUEST);
+    if (settings_mention(settings, SETTING_REDIS))
+        return settings_value(settings, SETTING_REDIS);
     return is_member && !entry->service.has_no_port && (entry->is_alone || !entry->has_own_options)
                ? ":6379"
                : NULL;
@@ -203,7 +204,7 @@ static enum err publish_http_address(const struct entrypoint *entry,
                                      const struct settings *settings, const char *address,
                                      struct errmsg *detail)
 {
-    const char *certificate = settings_value(settings, NODE_HTTPS_CERTIFICATE);
+    const char *certificate = settings_value(settings, SETTING_HTTPS_CERTIFICATE);
     char path[FILE_PATH_BYTES_MAX];
     struct buf text;
     CHECK(setenv("BRUSIOD_HTTP", address, true) == 0);
@@ -226,7 +227,7 @@ static void add_own_cluster(struct entrypoint *entry, const struct settings *set
     add_setting(entry, "--listen", peer);
     if (!entry->is_supervised) {
         add_setting(entry, "--join", peer);
-        if (!settings_mention(settings, NODE_INIT))
+        if (!settings_mention(settings, SETTING_INIT))
             add_word(entry, "--init");
         return;
     }
@@ -258,14 +259,14 @@ static enum err add_addresses(struct entrypoint *entry, const struct settings *s
                               struct errmsg *detail)
 {
     const char *redis = find_redis_port(entry, settings);
-    const char *chosen_http = settings_value(settings, NODE_HTTP);
+    const char *chosen_http = settings_value(settings, SETTING_HTTP);
     char http[LOOPBACK_ADDRESS_BYTES] = ":5000";
     char peer[LOOPBACK_ADDRESS_BYTES] = PEER_ADDRESS_ALONE;
     enum err error = is_under_tag(entry) ? choose_private_ports(entry, http, peer, detail) : ERR_OK;
     if (error == ERR_OK && entry->has_redis_tag)
         error =
             publish_http_address(entry, settings, chosen_http != NULL ? chosen_http : http, detail);
-    if (redis != NULL && !settings_mention(settings, NODE_REDIS))
+    if (redis != NULL && !settings_mention(settings, SETTING_REDIS))
         add_setting(entry, "--redis", redis);
     if (entry->is_alone)
         add_own_cluster(entry, settings, peer);
@@ -275,7 +276,7 @@ static enum err add_addresses(struct entrypoint *entry, const struct settings *s
 static void add_durability(struct entrypoint *entry, const struct settings *settings)
 {
     if (!is_under_tag(entry) || !entry->service.accepts_lost_second ||
-        settings_mention(settings, NODE_DURABILITY))
+        settings_mention(settings, SETTING_DURABILITY))
         return;
     add_setting(entry, "--durability", "interval");
     log_line(LOG_INFO, "the Redis settings select the durability 'interval': keys survive a "
@@ -300,14 +301,14 @@ static enum err add_snapshots(struct entrypoint *entry, const struct settings *s
     char path[FILE_PATH_BYTES_MAX];
     enum err error =
         file_path(path, detail, "%s/%s", entry->redis_directory, entry->service.files.snapshot);
-    if (error != ERR_OK || settings_mention(settings, NODE_REDIS_SNAPSHOT_FILE))
+    if (error != ERR_OK || settings_mention(settings, SETTING_REDIS_SNAPSHOT_FILE))
         return error;
     if (access(entry->redis_directory, W_OK) != 0) {
         log_line(LOG_WARNING, "cannot write %s, so SAVE is disabled: %s", path, strerror(errno));
         return ERR_OK;
     }
     add_setting(entry, "--redis-snapshot-file", path);
-    if (!settings_mention(settings, NODE_REDIS_SAVE))
+    if (!settings_mention(settings, SETTING_REDIS_SAVE))
         add_save_points(entry);
     return ERR_OK;
 }
@@ -392,9 +393,9 @@ static enum err check_stray_files(const struct entrypoint *entry, struct errmsg 
 static void describe_node(const struct entrypoint *entry, const struct settings *settings,
                           struct first_import *import)
 {
-    const char *limit = settings_value(settings, NODE_REDIS_MAXMEMORY);
+    const char *limit = settings_value(settings, SETTING_REDIS_MAXMEMORY);
     import->loading.addresses = find_redis_port(entry, settings);
-    import->loading.socket = settings_value(settings, NODE_REDIS_SOCKET);
+    import->loading.socket = settings_value(settings, SETTING_REDIS_SOCKET);
     if (limit == NULL || !byte_size_parse(slice_of_text(limit), &import->limit_bytes))
         import->limit_bytes = 0;
 }
@@ -439,7 +440,7 @@ static enum err prepare_with_settings(struct entrypoint *entry, const struct set
                                       struct errmsg *detail)
 {
     struct volumes *volumes = &entry->volumes;
-    const char *data = settings_value(settings, NODE_DATA);
+    const char *data = settings_value(settings, SETTING_DATA);
     entry->is_alone = is_alone(settings);
     volumes->replaces_redis |= is_under_tag(entry);
     enum err error = data != NULL ? file_path(volumes->node, detail, "%s", data)
@@ -457,7 +458,7 @@ static enum err prepare_with_settings(struct entrypoint *entry, const struct set
     add_setting(entry, "--data", volumes->node);
     add_durability(entry, settings);
     // Clients of a single Redis know an outage only as a closed connection.
-    if (is_under_tag(entry) && !settings_mention(settings, NODE_REDIS_OUTAGE))
+    if (is_under_tag(entry) && !settings_mention(settings, SETTING_REDIS_OUTAGE))
         add_setting(entry, "--redis-outage", "close");
     return entry->service.log_file != NULL ? redirect_log(entry, detail) : ERR_OK;
 }

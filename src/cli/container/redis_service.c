@@ -6,6 +6,7 @@
 #include "base/number.h"
 #include "base/secret_file.h"
 #include "model/database.h"
+#include "settings/setting_table.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -15,6 +16,7 @@
 enum {
     PORT_DEFAULT = 6379,
     PASSWORD_BYTES_MAX = 1000,
+    REFUSAL_BYTES = 100,
     TIME_LIMIT_MS_USUAL = 10 * 1000,
     TIME_LIMIT_MS_LONGEST = 10 * 60 * 1000
 };
@@ -28,8 +30,9 @@ struct translation {
     uint64_t tls_port;
     bool sets_address;
     bool syncs_rarely;
-    const char *user_password; // of the ACL user `default`
-    struct buf disabled;       // command names, separated by commas
+    const char *user_password;   // of the ACL user `default`
+    struct buf disabled;         // command names, separated by commas
+    char refusal[REFUSAL_BYTES]; // the text of the latest refusal, if it is not a constant
 };
 
 // These return NULL, or why the directive is refused.
@@ -182,11 +185,6 @@ static const char *take_policy(struct translation *translation, const char *valu
            "random";
 }
 
-static const char *take_events(struct translation *translation, const char *value)
-{
-    return add_option(translation, "--redis-keyspace-events=%s", value);
-}
-
 static const char *take_log_level(struct translation *translation, const char *value)
 {
     static const char *const levels[][2] = {{"debug", "debug"},
@@ -206,26 +204,6 @@ static const char *take_log_file(struct translation *translation, const char *va
     return NULL;
 }
 
-static const char *take_timeout(struct translation *translation, const char *value)
-{
-    uint64_t seconds;
-    return number_parse(value, 1, INT32_MAX, &seconds)
-               ? add_option(translation, "--redis-idle-timeout-s=%" PRIu64, seconds)
-               : "the value must be a number of seconds";
-}
-
-static const char *take_slow_threshold(struct translation *translation, const char *value)
-{
-    // Every negative threshold turns the slow log off.
-    return add_option(translation, "--redis-slowlog-log-slower-than=%s",
-                      value[0] == '-' ? "-1" : value);
-}
-
-static const char *take_slow_length(struct translation *translation, const char *value)
-{
-    return add_option(translation, "--redis-slowlog-max-len=%s", value);
-}
-
 // After this time, Redis lets a script continue, whereas Brusio stops it. The node's limit is
 // therefore raised, but never lowered.
 static const char *take_script_time(struct translation *translation, const char *value)
@@ -241,11 +219,6 @@ static const char *take_script_time(struct translation *translation, const char 
         translation->service->time_limit = value;
     }
     return NULL;
-}
-
-static const char *take_clients(struct translation *translation, const char *value)
-{
-    return add_option(translation, "--redis-max-clients=%s", value);
 }
 
 // Redis counts its main thread too.
@@ -440,12 +413,13 @@ static const char *set_addresses(struct translation *translation, uint64_t port)
 #define USE_SLOW_LOG "use the slow log or the metrics"
 #define USE_REQUEST_MEMORY "the limit follows from BRUSIOD_REQUEST_MEMORY"
 
-// The first rule that matches applies. It has one of `take`, `take_all` and `refusal`, or none if
-// take_tls_port reads the directive.
+// The first rule that matches applies. It has one of `take`, `take_all`, `same_as` and `refusal`,
+// or none if take_tls_port reads the directive. A directive that settings.def names needs no rule.
 static const struct rule {
     const char *pattern;
     value_taker *take;
     directive_taker *take_all;
+    const char *same_as; // the Redis name of a setting
     const char *refusal;
     const char *usual; // the values, separated by '|', with which the node complies anyway
     bool accumulates;  // otherwise only the last directive of this name counts
@@ -457,17 +431,12 @@ static const struct rule {
 
     {"maxmemory", .take = take_limit},
     {"maxmemory-policy", .take = take_policy},
-    {"notify-keyspace-events", .take = take_events},
     {"loglevel", .take = take_log_level},
     {"logfile", .take = take_log_file, .usual = "|/dev/stdout|/dev/stderr|stdout"},
-    {"timeout", .take = take_timeout, .usual = "0"},
-    {"slowlog-log-slower-than", .take = take_slow_threshold, .usual = "10000"},
-    {"commandlog-execution-slower-than", .take = take_slow_threshold, .usual = "10000"},
-    {"slowlog-max-len", .take = take_slow_length, .usual = "128"},
-    {"commandlog-slow-execution-max-len", .take = take_slow_length, .usual = "128"},
+    {"commandlog-execution-slower-than", .same_as = "slowlog-log-slower-than"},
+    {"commandlog-slow-execution-max-len", .same_as = "slowlog-max-len"},
     {"lua-time-limit", .take = take_script_time},
     {"busy-reply-threshold", .take = take_script_time},
-    {"maxclients", .take = take_clients},
     {"io-threads", .take = take_threads},
     {"databases", .take = take_databases, .usual = "16"},
 
@@ -553,7 +522,8 @@ bool redis_service_owns_option(const char *argument)
     if (strncmp(argument, "--", 2) != 0)
         return false;
     struct slice name = slice_of(argument + 2, strcspn(argument + 2, " ="));
-    return (find_rule(name) != NULL || is_ignored(name) || is_one_of(name, "include")) &&
+    return (find_rule(name) != NULL || setting_find_redis_name(name) != NULL || is_ignored(name) ||
+            is_one_of(name, "include")) &&
            !is_one_of(name, "sentinel|io-threads");
 }
 
@@ -584,6 +554,29 @@ static const char *ignore_directive(struct translation *translation,
     return NULL;
 }
 
+// Passes the value on, unless it is the default. brusiod checks a text itself.
+static const char *take_setting(struct translation *translation, const struct option_spec *spec,
+                                const struct redis_directive *directive)
+{
+    uint64_t number;
+    if (directive->count != 1)
+        return "it needs exactly one value";
+    const char *value = directive->values[0];
+    if (spec->accepts_minus_one && value[0] == '-')
+        value = "-1"; // Redis treats all negative numbers alike
+    else if (spec->kind != OPTION_KIND_TEXT) {
+        if (!number_parse(value, spec->least, spec->most, &number)) {
+            snprintf(translation->refusal, sizeof translation->refusal,
+                     "the value must be a number from %" PRIu64 " to %" PRIu64, spec->least,
+                     spec->most);
+            return translation->refusal;
+        }
+        if (number == spec->default_value)
+            return NULL;
+    }
+    return add_option(translation, "--%s=%s", spec->name, value);
+}
+
 // Returns NULL, or why the directive is refused.
 static const char *take_directive(struct translation *translation,
                                   const struct redis_directive *directive)
@@ -593,6 +586,10 @@ static const char *take_directive(struct translation *translation,
     bool is_overridden = redis_config_find(translation->config, directive->name) != directive;
     if (is_overridden && (rule == NULL || !rule->accumulates))
         return NULL;
+    const struct option_spec *spec = setting_find_redis_name(
+        rule != NULL && rule->same_as != NULL ? slice_of_text(rule->same_as) : name);
+    if (spec != NULL)
+        return take_setting(translation, spec, directive);
     if (rule == NULL && !is_ignored(name))
         return "it is unknown or has no equivalent; a setting of brusiod needs its variable, "
                "such as BRUSIOD_DURABILITY";

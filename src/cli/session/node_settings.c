@@ -10,36 +10,11 @@
 #define SYSTEM_CONFIG_FILE "/etc/brusio/brusiod.conf"
 #define SYSTEM_TOKEN_FILE "/etc/brusio/token"
 
-static const struct option_spec specs[NODE_SETTING_COUNT] = {
-    [NODE_DATA] = SPEC_TEXT("data", "DIR", ""),
-    [NODE_HTTP] = SPEC_TEXT("http", "HOST:PORT", ""),
-    [NODE_ADVERTISE_HTTP] = SPEC_TEXT("advertise-http", "HOST[:PORT]", ""),
-    [NODE_HTTPS_CERTIFICATE] = SPEC_TEXT("https-certificate", "FILE", ""),
-    [NODE_TOKEN_FILE] = SPEC_TEXT("token-file", "FILE", ""),
-    [NODE_REDIS] = SPEC_TEXT("redis", "HOST:PORT", ""),
-    [NODE_REDIS_SOCKET] = SPEC_TEXT("redis-socket", "PATH", ""),
-    [NODE_REDIS_PASSWORD_FILE] = SPEC_TEXT("redis-password-file", "FILE", ""),
-    [NODE_REDIS_NO_PASSWORD] = SPEC_FLAG("redis-no-password", ""),
-    [NODE_REDIS_MAXMEMORY] = SPEC_TEXT("redis-maxmemory", "SIZE", ""),
-    [NODE_REDIS_SNAPSHOT_FILE] = SPEC_TEXT("redis-snapshot-file", "PATH", ""),
-    [NODE_REDIS_SAVE] = SPEC_TEXT("redis-save", "POINTS", ""),
-    [NODE_REDIS_OUTAGE] = SPEC_TEXT("redis-outage", "MODE", ""),
-    [NODE_DURABILITY] = SPEC_TEXT("durability", "MODE", ""),
-    [NODE_LISTEN] = SPEC_TEXT("listen", "HOST:PORT", ""),
-    [NODE_ADVERTISE_PEER] = SPEC_TEXT("advertise-peer", "HOST:PORT", ""),
-    [NODE_INIT] = SPEC_FLAG("init", ""),
-    [NODE_JOIN] = SPEC_TEXT("join", "HOST:PORT", ""),
-    [NODE_PEER] = SPEC_FLAG("peer", ""),
-    [NODE_GUEST] = SPEC_FLAG("guest", ""),
-    [NODE_BEACON] = SPEC_TEXT("beacon", "[PORT]", ""),
-    [NODE_CONFIG] = SPEC_TEXT("config", "FILE", "")};
-
-static const struct settings_table table = {.specs = specs,
-                                            .count = NODE_SETTING_COUNT,
-                                            .shared_count = NODE_CONFIG,
-                                            .config = NODE_CONFIG,
-                                            .alone = NODE_SETTING_COUNT,
-                                            .lists = UINT64_C(1) << NODE_JOIN,
+static const struct settings_table table = {.specs = setting_specs,
+                                            .count = SETTING_COUNT,
+                                            .shared_count = SETTING_CONFIG,
+                                            .config = SETTING_CONFIG,
+                                            .alone = SETTING_COUNT,
                                             .is_partial = true,
                                             .program = "brusio",
                                             .prefix = "BRUSIOD_"};
@@ -62,9 +37,9 @@ void node_settings_free(struct settings *settings)
 static enum err add_endpoint(struct target *target, const struct settings *settings,
                              struct errmsg *detail)
 {
-    const char *address = settings_value(settings, NODE_HTTP);
-    const char *advertised = settings_value(settings, NODE_ADVERTISE_HTTP);
-    bool uses_tls = settings_value(settings, NODE_HTTPS_CERTIFICATE) != NULL;
+    const char *address = settings_value(settings, SETTING_HTTP);
+    const char *advertised = settings_value(settings, SETTING_ADVERTISE_HTTP);
+    bool uses_tls = settings_value(settings, SETTING_HTTPS_CERTIFICATE) != NULL;
     char endpoint[ENDPOINT_BYTES_MAX];
     address = address != NULL ? address : ":5000";
     unsigned port = address_port(address);
@@ -100,7 +75,7 @@ enum err node_settings_find_local(struct target *target, char token_file[FILE_PA
     if (settings == NULL)
         return errmsg_set(detail, ERR_INVALID,
                           "cannot find the local node in its settings; pass --endpoint");
-    const char *path = settings_value(settings, NODE_TOKEN_FILE);
+    const char *path = settings_value(settings, SETTING_TOKEN_FILE);
     path = path != NULL ? path : SYSTEM_TOKEN_FILE;
     snprintf(token_file, FILE_PATH_BYTES_MAX, "%s", access(path, F_OK) == 0 ? path : "");
     enum err error = add_endpoint(target, settings, detail);

@@ -11,8 +11,7 @@
 #define BRUSIO_FRONT_ENTRY_IO_THREADS_H
 
 #include "front/entry/io_socket.h"
-
-#define IO_THREADS_MAX 64
+#include "settings/setting_limits.h"
 
 struct io_threads;
 

@@ -105,8 +105,6 @@ bool daemon_options_read_again(const struct daemon_options *running, struct daem
 // Logs which settings differ that only count at a start.
 void daemon_options_tell_waiting(const struct daemon_options *running,
                                  const struct daemon_options *fresh);
-// Reads the secret in a file. Says what is wrong on standard error.
-bool daemon_options_read_secret(const char *path, char out[SECRET_BYTES_MAX + 1]);
 void daemon_options_release(struct daemon_options *options);
 
 #endif

@@ -1,5 +1,7 @@
 #include "prog/brusiod/token_watch.h"
 
+#include "prog/brusiod/setting_values.h"
+
 #include <stdio.h>
 
 enum { CHECK_INTERVAL_MS = 5000 };
@@ -49,7 +51,7 @@ void token_watch_poll(struct token_watch *watch, uint64_t now_ms)
         is_same_file(&file, &watch->file))
         return;
     watch->file = file;
-    bool is_usable = daemon_options_read_secret(watch->path, token);
+    bool is_usable = setting_values_read_secret(watch->path, token);
     if (is_usable && strcmp(token, watch->token) == 0)
         return;
     if (is_usable && set_token(watch, token, &detail) == ERR_OK)

@@ -5,12 +5,13 @@
 #ifndef BRUSIO_FRONT_RESP_CONNECTION_CLIENT_LIMIT_H
 #define BRUSIO_FRONT_RESP_CONNECTION_CLIENT_LIMIT_H
 
+#include "settings/setting_limits.h"
+
 #include <stdbool.h>
 
 struct resp;
 
 #define RESP_CLIENTS_DEFAULT 10000
-#define RESP_CLIENTS_MAX 100000
 
 // Returns the highest limit on clients for which the process has enough file descriptors.
 unsigned client_limit_ceiling(const struct resp *resp);

@@ -12,7 +12,7 @@ struct applied_defaults {
     unsigned given;                  // the bits of enum keyspace_option
 };
 
-// A zeroed value has the defaults. The strings are borrowed until the server is closed.
+// A zeroed value turns every feature off. The strings are borrowed until the server is closed.
 struct resp_settings {
     const char *password; // NULL or empty, or a password with the rights of the root token
     bool needs_no_password;
@@ -23,10 +23,8 @@ struct resp_settings {
     bool closes_in_outage;   // a lasting outage closes connections too, instead of causing errors
     uint32_t databases;      // SELECT accepts only lower numbers; 0 for no limit
     struct disabled_commands disabled;
-    const char *keyspace_events; // NULL, or as for CONFIG SET notify-keyspace-events
-    bool has_slowlog_threshold;
-    int64_t slowlog_threshold_us;
-    bool has_slowlog_length;
+    const char *keyspace_events;  // NULL, or as for CONFIG SET notify-keyspace-events
+    int64_t slowlog_threshold_us; // -1 disables the slow log
     int64_t slowlog_length;
     const char *snapshot_file;       // an absolute path (admin/saves.h), or NULL
     struct save_points save_points;  // CONFIG SET can change them

@@ -9,8 +9,6 @@
 
 // These defaults and limits of the slow log are the same as in Redis.
 enum {
-    DEFAULT_THRESHOLD_US = 10000,
-    DEFAULT_LENGTH_MAX = 128,
     DEFAULT_GET_COUNT = 10,
     ARGUMENTS_MAX = 32,
     ARGUMENT_BYTES_MAX = 128,
@@ -22,10 +20,9 @@ struct entry {
     struct writer reply;
 };
 
-void slowlog_init(struct slowlog *slowlog)
+void slowlog_init(struct slowlog *slowlog, const struct resp_settings *settings)
 {
-    *slowlog =
-        (struct slowlog){.length_max = DEFAULT_LENGTH_MAX, .threshold_us = DEFAULT_THRESHOLD_US};
+    *slowlog = (struct slowlog){.settings = settings};
     list_init(&slowlog->entries);
 }
 
@@ -80,7 +77,7 @@ void slowlog_add(struct client *client, struct arguments arguments, uint64_t dur
     list_init(&entry->link);
     list_append(&slowlog->entries, &entry->link);
     slowlog->length++;
-    slowlog_trim(slowlog, slowlog->length_max);
+    slowlog_trim(slowlog, slowlog->settings->slowlog_length);
 }
 
 void slowlog_write_newest(const struct slowlog *slowlog, int64_t count, struct writer *out)

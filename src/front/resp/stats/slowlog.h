@@ -4,26 +4,26 @@
 
 #include "base/list.h"
 #include "core/command/call.h"
-
-#define SLOWLOG_LENGTH_MAX 1000000
+#include "front/resp/connection/resp_settings.h"
 
 struct client;
 
 struct slowlog {
     struct list entries; // the oldest first
     int64_t length;
-    int64_t length_max;   // the setting slowlog-max-len
-    int64_t threshold_us; // the setting slowlog-log-slower-than; a negative value disables the log
+    const struct resp_settings *settings; // borrowed
     int64_t next_id;
 };
 
-void slowlog_init(struct slowlog *slowlog);
+void slowlog_init(struct slowlog *slowlog, const struct resp_settings *settings);
 // Removes the oldest entries until at most `length` remain.
 void slowlog_trim(struct slowlog *slowlog, int64_t length);
 
 static inline bool slowlog_is_slow(const struct slowlog *slowlog, uint64_t duration_us)
 {
-    return slowlog->threshold_us >= 0 && duration_us >= (uint64_t)slowlog->threshold_us;
+    // The threshold -1 converts to a duration that no command reaches.
+    return duration_us >= (uint64_t)slowlog->settings->slowlog_threshold_us &&
+           slowlog->settings->slowlog_length > 0;
 }
 
 // Records a command, unless the client is unrecorded. Long arguments are truncated as in Redis.

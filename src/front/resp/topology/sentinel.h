@@ -11,9 +11,9 @@
 #define BRUSIO_FRONT_RESP_TOPOLOGY_SENTINEL_H
 
 #include "front/resp/pubsub/topics.h"
+#include "settings/setting_limits.h"
 
 #define SENTINEL_NAME_BYTES_MAX 64
-#define SENTINEL_NAME_DEFAULT "mymaster"
 
 struct sentinel {
     struct topics topics; // of the Sentinel port, which never gets the applications' messages
