@@ -331,6 +331,14 @@ class Entrypoint(unittest.TestCase):
                 self.start_locked("", variables)
                 self.stop()
 
+    def test_the_volume_of_75289f6e_opens_whole_and_needs_no_password(self) -> None:
+        """That release's tag imported ten keys into database 2, took two writes, and saved them for Redis."""
+        with tarfile.open(f"{cluster.ROOT}/tests/formats/75289f6e-volumes.tar.xz") as archive:
+            archive.extractall(self.root)
+        client = self.start("--appendonly yes", TAG)
+        self.assertEqual((client.get("later"), client.lrange("queue", 0, -1)), (b"value", [b"a", b"b"]))
+        self.assertEqual(client.info("keyspace")["db2"]["keys"], 10)
+
     def test_imported_keys_must_fit_into_maxmemory(self) -> None:
         self.save_snapshot(20000)
         self.expect_refusal("--maxmemory 1mb --maxmemory-policy allkeys-lru", "Raise maxmemory to at least 2mb")

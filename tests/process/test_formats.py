@@ -25,6 +25,9 @@ booked 6F, which Carla got after the backup.
 
 b76c10f0 (0.6.0) has two nodes with `--pops redeliver`. They were killed after the backup, while the pop of the large
 element of `jobs` was pending. Its device has since queued 20 sales, each of which depends on the previous one.
+
+75289f6e (0.7.0) has three nodes with default settings. Its sharded keyspace `ledger` is database 1, and its device has
+booked 2B offline.
 """
 
 import os
@@ -400,6 +403,28 @@ class SixthRelease(ArchiveTest):
         self.restore("b76c10f0.backup")
         self.expect_data(1)
         self.assertEqual(self.nodes.client(1).ask("GET", "/v1/kv/shop/stock?view=stable").body, b"20")
+
+
+class SeventhRelease(ArchiveTest):
+    def expect_data(self, node: int) -> None:
+        self.expect_keys(node)
+        self.assertEqual(self.connect(node).lrange("jobs", 0, -1), [b"waiting"])
+        self.assertEqual(self.connect(node, database=3).keys(), [b"kept"])
+
+    def test_the_directories_open_whole_and_a_device_uploads_its_booking(self) -> None:
+        device = self.open_with_guest("75289f6e.tar.xz", "commit", 3)
+        for client in (*self.nodes.all_clients(), device.own()):
+            cluster.wait_for("the booking is final",
+                             lambda: client.ask("GET", "/v1/kv/seats/2B?view=stable").body == b"Bruno")
+        for node in self.nodes.numbers():
+            self.expect_data(node)
+            self.assertEqual(self.connect(node, database=1).get("entry-7"), b"7")
+        self.expect_bundle("75289f6e.bundle")
+
+    def test_a_backup_restores_whole(self) -> None:
+        self.restore("75289f6e.backup")
+        self.expect_data(1)
+        self.assertEqual(self.nodes.client(1).ask("GET", "/v1/kv/seats/1A?view=stable").body, b"Anna")
 
 
 if __name__ == "__main__":
