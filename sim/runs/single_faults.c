@@ -63,9 +63,6 @@ static void remove_node(struct single_run *run)
     node_id id = sim_node_status(run->victim).self;
     struct sim_node *other = cluster_sim_other(run->script.cluster, run->victim->index);
     const struct change change = {.kind = CHANGE_REMOVE, .node = id};
-    // During an upgrade, the coordinator does not wait for the node's clients (rule 102).
-    if (!cluster_map_speaks(&run->script.cluster->newest, LEVEL_0_7))
-        run->script.cluster->disturbance = DISTURBANCE_CRASH;
     run->victim->leaves = true;
     cluster_sim_request(other, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
                         on_changed, run->script.cluster);

@@ -9,7 +9,7 @@
 //
 // A node refuses members that use a version below LEVEL_OLDEST. No such process can therefore take
 // part, and a stored cluster map with an older version is raised to LEVEL_OLDEST when it is read.
-// Roaming peers only synchronize optimistic keyspaces, and may be as old as LEVEL_OLDEST_ROAMING.
+// A roaming peer of LEVEL_OLDEST can still synchronize after the cluster has left that version.
 //
 // Every addition to the protocol between nodes is assigned a version: a message kind
 // (message_level), a request or a request field (request_level), an error code (err_at_level), a
@@ -23,11 +23,7 @@
 #define BRUSIO_BASE_LEVEL_H
 
 enum level {
-    LEVEL_0_3 = 14, // earlier releases used the lower numbers
-    LEVEL_0_4,
-    LEVEL_0_5,
-    LEVEL_0_6,
-    LEVEL_0_7,
+    LEVEL_0_7 = 18, // lower numbers occur only in stored cluster maps
     LEVEL_0_8,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
@@ -36,7 +32,6 @@ enum level {
 };
 
 #define LEVEL_OLDEST LEVEL_0_7
-#define LEVEL_OLDEST_ROAMING LEVEL_0_3
 #define LEVEL_KNOWN (LEVEL_END - 1)
 
 // Expands to its arguments in test builds, which have the dummy cluster version LEVEL_MADE_UP, and

@@ -81,6 +81,16 @@ static void encode_keyspace(struct buf *out, const struct map_keyspace *keyspace
     }
 }
 
+// The cluster versions from which stored maps have these fields.
+enum {
+    STORED_LEVEL_PERMITS = 5,
+    STORED_LEVEL_ZONES = 12,    // and reasons for being down
+    STORED_LEVEL_RESTARTS = 13, // and the time limit
+    STORED_LEVEL_OPTIONS = 14,  // of keyspaces, and shard epochs
+    STORED_LEVEL_LINEAGE = 15,
+    STORED_LEVEL_ASIDE = 17
+};
+
 static void encode_keyspace_extension(struct buf *out, uint32_t level,
                                       const struct map_keyspace *keyspace)
 {
@@ -89,20 +99,12 @@ static void encode_keyspace_extension(struct buf *out, uint32_t level,
         buf_append_varint(out, keyspace->sets[i].replaced);
         buf_append_varint(out, keyspace->sets[i].stand_ins);
         buf_append_varint(out, keyspace->sets[i].unchanged_since);
-        if (level >= LEVEL_0_6)
+        if (level >= STORED_LEVEL_ASIDE)
             buf_append_varint(out, keyspace->sets[i].aside);
-        if (level >= LEVEL_0_6 && keyspace->sets[i].aside != 0)
+        if (level >= STORED_LEVEL_ASIDE && keyspace->sets[i].aside != 0)
             buf_append_u8(out, keyspace->sets[i].aside_lag_limit);
     }
 }
-
-// The cluster versions from which stored maps have these fields.
-enum {
-    STORED_LEVEL_PERMITS = 5,
-    STORED_LEVEL_ZONES = 12,    // and reasons for being down
-    STORED_LEVEL_RESTARTS = 13, // and the time limit
-    STORED_LEVEL_OPTIONS = 14   // of keyspaces, and shard epochs
-};
 
 // The map that guests receive keeps an older version (core/guest/guest_view.c).
 void cluster_map_encode(struct buf *out, const struct cluster_map *map)
@@ -222,7 +224,7 @@ static void decode_keyspace_extension(struct cursor *in, uint32_t level, struct 
         out->sets[i].replaced = cursor_varint(in);
         out->sets[i].stand_ins = cursor_varint(in);
         out->sets[i].unchanged_since = cursor_varint(in);
-        out->sets[i].aside = level >= LEVEL_0_6 ? cursor_varint(in) : 0;
+        out->sets[i].aside = level >= STORED_LEVEL_ASIDE ? cursor_varint(in) : 0;
         out->sets[i].aside_lag_limit = out->sets[i].aside != 0 ? cursor_u8(in) : 0;
     }
 }
@@ -305,7 +307,7 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
     in.failed |= permits > PERMITS_MAX;
     for (unsigned i = 0; i < permits && !in.failed; i++)
         permit_decode(&in, &out->permits[out->permit_count++]);
-    if (cluster_map_speaks(out, LEVEL_0_4) && cursor_left(&in) > 0)
+    if (out->level >= STORED_LEVEL_LINEAGE && cursor_left(&in) > 0)
         lineage_decode(&in, &out->lineage);
     raise_to_oldest_level(out);
     if (cursor_finish(&in) == ERR_OK && cluster_map_check(out) == ERR_OK)

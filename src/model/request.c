@@ -90,7 +90,8 @@ enum err request_check(const struct request *request)
 enum level request_level(const struct request *request)
 {
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
-    return request->kind == REQUEST_POP_SEARCH ? LEVEL_0_7 : LEVEL_OLDEST;
+    (void)request;
+    return LEVEL_OLDEST;
 }
 
 // --- copies

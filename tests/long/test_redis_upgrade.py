@@ -145,17 +145,6 @@ class RedisUpgrade(cluster.ClusterTest):
     def primary(self) -> int:
         return int(self.nodes.client(3).replicas("any")[0])
 
-    def test_a_flush_of_several_shards_with_redelivery_works_on_either_release(self) -> None:
-        fields = {"name": "sharded", "strategy": "consistent", "replication_factor": 2, "pops": "redeliver"}
-        self.expect(self.nodes.client(1).post("/v1/keyspaces", fields), 201)
-        database = self.nodes.client(1).ask("GET", "/v1/keyspaces/sharded").json()["keyspace"]["id"]
-        self.upgrade(1)
-        for node in 1, 2:
-            client = self.connect(node, database)
-            client.rpush("jobs", "job")
-            self.assertTrue(client.flushdb())
-            self.assertFalse(client.exists("jobs"))
-
     def test_commands_work_with_a_primary_of_either_release(self) -> None:
         first = self.primary()
         second, third = (node for node in self.nodes.numbers() if node != first)

@@ -19,7 +19,7 @@ import people
 import ports
 
 OLDER = os.path.join(os.environ.get("BRUSIO_OLDER_DIR", ""), "brusiod")
-OLDER_CLUSTER_VERSION = 17
+OLDER_CLUSTER_VERSION = 18
 RUNS_FOR_A_BASELINE = 17
 UPGRADED = "all members run the new release"
 UNSURE_SHARE_MAX = 0.05
@@ -142,7 +142,6 @@ class Upgrade(cluster.ClusterTest):
         self.begin("--durability", durability)
         self.change(1, cluster.BRUSIOD)
         self.change(2, cluster.BRUSIOD)
-        self.expect_reports_without(3)
         self.change(1, OLDER)
         self.change(3, cluster.BRUSIOD)
         self.assertEqual(self.upgraded_nodes(), [])
@@ -158,12 +157,6 @@ class Upgrade(cluster.ClusterTest):
         for node in self.nodes.numbers():
             listed = [entry["key"] for entry in self.nodes.client(node).pages(prefix="counter-", start="")]
             self.assertEqual(listed, [each.key for each in self.incrementers])
-
-    def expect_reports_without(self, older: int) -> None:
-        """The reports of the whole cluster name a node of the older release as missing."""
-        def is_only_missing(topic: str) -> bool:
-            return bool(self.nodes.client(1).ask("GET", f"/v1/cluster/{topic}").json().get("missing") == [older])
-        cluster.wait_for("the reports", lambda: all(map(is_only_missing, ("history", "commands", "clients"))))
 
     def expect_exact_counts(self) -> None:
         """Each acknowledged transaction took effect once, each refused one never, and none in part."""

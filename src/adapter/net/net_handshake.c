@@ -168,8 +168,8 @@ size_t net_handshake_wanted(const struct net_handshake *handshake)
 // then a roaming peer, or a former member that the cluster map does not admit.
 static bool is_older_roaming_peer(const struct net_hello *own, const struct net_hello *other)
 {
-    return own->level_spoken > LEVEL_OLDEST && other->level_spoken >= LEVEL_OLDEST_ROAMING &&
-           other->level_spoken <= other->level_known && other->level_known <= LEVEL_OLDEST;
+    return own->level_spoken > LEVEL_OLDEST && other->level_spoken != 0 &&
+           other->level_spoken <= other->level_known && other->level_known == LEVEL_OLDEST;
 }
 
 // Whether the two can talk at all, and who has to do what if they cannot.
@@ -185,11 +185,14 @@ static enum err check_release(const struct net_hello *own, const struct net_hell
                           "this release is too old for the peer: upgrade this node");
     // A peer that has no cluster map yet reports version 0.
     uint32_t oldest = own->level_spoken < LEVEL_OLDEST ? own->level_spoken : LEVEL_OLDEST;
-    if (other->level_known < oldest || (other->level_spoken != 0 && other->level_spoken < oldest))
+    bool is_too_old = other->level_known < LEVEL_OLDEST ||
+                      (other->level_spoken != 0 && other->level_spoken < oldest);
+    // After the cluster has left the oldest version, the peer cannot be one of its members.
+    if (is_too_old && own->level_spoken <= LEVEL_OLDEST)
         return errmsg_set(detail, ERR_VERSION,
                           "the peer runs a release that is too old for a rolling upgrade: stop all "
                           "nodes, then start them all with the new release");
-    if (other->level_known < own->level_spoken)
+    if (is_too_old || other->level_known < own->level_spoken)
         return errmsg_set(
             detail, ERR_VERSION,
             "the peer runs a release that is too old for this cluster: upgrade the peer");
@@ -237,7 +240,7 @@ static enum err take_more(struct net_handshake *handshake, struct slice input, s
                           struct errmsg *detail)
 {
     decode_more(input, &handshake->other);
-    // A roaming peer of an earlier release keeps synchronizing with the cluster map that it has.
+    // A roaming peer of the previous release keeps synchronizing with the cluster map that it has.
     // The map's own version keeps that release from becoming a member.
     if (handshake->role == NET_ACCEPTOR &&
         is_older_roaming_peer(&handshake->own, &handshake->other))

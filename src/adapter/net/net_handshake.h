@@ -90,7 +90,7 @@ WARN_UNUSED enum err net_handshake_begin(struct net_handshake *handshake, enum n
 enum net_lane net_handshake_lane(const struct net_handshake *handshake);
 
 // Returns whether either end is a roaming peer. The other end's claim is known once its hello has
-// arrived, and a release before 0.6.0 makes none.
+// arrived.
 bool net_handshake_has_roaming_end(const struct net_handshake *handshake);
 
 // Whether what follows is sealed; to be asked once it is done.

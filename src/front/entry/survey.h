@@ -9,8 +9,6 @@
 //   SURVEY_COMMANDS   two RESP arrays: the entries of SLOWLOG GET, and for each command its name,
 //                     calls, failed calls and microseconds
 //   SURVEY_CLIENTS    the lines of CLIENT LIST that the caller's token may see
-//
-// A node of release 0.6.0 does not know the query, and has no entry.
 #ifndef BRUSIO_FRONT_ENTRY_SURVEY_H
 #define BRUSIO_FRONT_ENTRY_SURVEY_H
 

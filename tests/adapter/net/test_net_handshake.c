@@ -265,13 +265,12 @@ TEST(test_net_handshake__says_where_to_install_the_newer_release)
     behind.level_spoken = 0;
     assert_int_equal(answer_to(&behind, LEVEL_OLDEST, &detail), ERR_VERSION);
     assert_non_null(strstr(detail.text, "too old for a rolling upgrade"));
-    behind.level_known = behind.level_spoken = LEVEL_0_4;
+    behind.level_known = LEVEL_OLDEST; // it was offline during its cluster's previous upgrade too
+    behind.level_spoken = LEVEL_OLDEST - 1;
     assert_int_equal(answer_to(&behind, LEVEL_OLDEST + 1, &detail), ERR_OK);
-    behind.level_known = behind.level_spoken = LEVEL_OLDEST_ROAMING;
-    assert_int_equal(answer_to(&behind, LEVEL_OLDEST, &detail), ERR_VERSION);
-    assert_int_equal(answer_to(&behind, LEVEL_OLDEST + 1, &detail), ERR_OK);
-    behind.level_known = behind.level_spoken = LEVEL_OLDEST_ROAMING - 1;
+    behind.level_known = LEVEL_OLDEST - 1;
     assert_int_equal(answer_to(&behind, LEVEL_OLDEST + 1, &detail), ERR_VERSION);
+    assert_non_null(strstr(detail.text, "upgrade the peer"));
     struct net_hello before_levels = {.version = 2};
     assert_int_equal(answer_to(&before_levels, 0, &detail), ERR_VERSION);
     assert_non_null(strstr(detail.text, "stop all nodes"));

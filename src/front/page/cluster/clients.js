@@ -57,8 +57,7 @@ function clientsOf(report) {
     return clients.filter(({ fd }) => fd !== "-1");
 }
 
-/** @param {{cluster: ClusterState}} props */
-export function Clients({ cluster }) {
+export function Clients() {
     /** @type {Resource<NodeReports<BytesField<"client_list">>>} */
     const { value, error, reload } = usePolledResource("/v1/cluster/clients");
     const { keyspaces, prefix } = useAccess();
@@ -72,7 +71,7 @@ export function Clients({ cluster }) {
     const blocked = rows.filter(({ flags }) => flags.includes("b")).length;
     return html`
         <${ErrorMessage} error=${error} />
-        <${MissingNodes} missing=${value.missing} nodes=${cluster.nodes} />
+        <${MissingNodes} missing=${value.missing} />
         <label class="short">Filter <input type="search" placeholder="Address, name, command or state" autocapitalize="off"
             spellcheck=${false} onInput=${(event) => setFilter(event.currentTarget.value)} /></label>
         <p class="quiet">${text && `${exact(rows.length)} of `}${count(clients.length, "Redis client")}, ${exact(blocked)} blocked.

@@ -79,8 +79,7 @@ const slowRowOf = (entry, node) => ({
     client: readable(binaryField(entry, "client_name")) || entry.address,
 });
 
-/** @param {{cluster: ClusterState}} props */
-export function Commands({ cluster }) {
+export function Commands() {
     /** @type {Resource<NodeReports<{slow_log: SlowCommand[], commands: CommandTotal[]}>>} */
     const { value, error, reload } = usePolledResource("/v1/cluster/commands");
     if (!value) return html`<${Pending} error=${error} retry=${reload} />`;
@@ -89,7 +88,7 @@ export function Commands({ cluster }) {
     const columns = totalColumns(sum(totals.map(({ microseconds }) => microseconds)));
     return html`
         <${ErrorMessage} error=${error} />
-        <${MissingNodes} missing=${value.missing} nodes=${cluster.nodes} />
+        <${MissingNodes} missing=${value.missing} />
         <h2>Slow log</h2>
         <p class="quiet">${slow.length > 0 ? "The newest slow Redis commands of all nodes, without those that this page sends by itself." : "No node has logged a slow Redis command."}</p>
         ${slow.length > 0 && html`<${SortableTable} label="Slow commands" columns=${SLOW_COLUMNS} rows=${slow} sortBy="Time" />`}

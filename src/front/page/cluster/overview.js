@@ -102,7 +102,7 @@ export function Overview({ cluster }) {
         : "The figures add up all nodes. Latency is the slowest node's 99th percentile, and free space is that of the fullest node.";
     return html`
         <${ErrorMessage} error=${error?.status === 0 ? null : error} />
-        <${MissingNodes} missing=${whole.missing} nodes=${cluster.nodes} />
+        <${MissingNodes} missing=${whole.missing} />
         <${Figures} timeline=${timeline} />
         <p class="quiet"><small>${scope}</small></p>
         <${Metrics} timeline=${timeline} marks=${marks}>

@@ -45,26 +45,10 @@ export function SortableTable({ label, columns, rows, sortBy }) {
 
 const listFormat = new Intl.ListFormat("en");
 
-/**
- * @param {number[]} ids
- * @param {string} singular the predicate for one node
- * @param {string} plural
- */
-function notice(ids, singular, plural) {
-    if (ids.length === 0) return null;
-    const names = listFormat.format(ids.map(String));
-    const text = ids.length === 1 ? `Node ${names} ${singular}, so its` : `Nodes ${names} ${plural}, so their`;
+/** @param {{missing: number[]}} props */
+export function MissingNodes({ missing }) {
+    if (missing.length === 0) return null;
+    const names = listFormat.format(missing.map(String));
+    const text = missing.length === 1 ? `Node ${names} does not answer, so its` : `Nodes ${names} do not answer, so their`;
     return html`<p class="card notice" role="status">${text} current figures are unknown and are left out.</p>`;
-}
-
-/** @param {{missing: number[], nodes: ClusterNode[]}} props */
-export function MissingNodes({ missing, nodes }) {
-    const older = missing.filter((id) =>
-        nodes.some((node) => node.node_id === id && node.state === "up" && node.version?.startsWith("0.6.")),
-    );
-    const silent = missing.filter((id) => !older.includes(id));
-    return [
-        notice(silent, "does not answer", "do not answer"),
-        notice(older, "still runs version 0.6", "still run version 0.6"),
-    ];
 }

@@ -103,17 +103,15 @@ static void respond_discarded(struct client *client, unsigned place, const struc
         flush->error = reply->error;
 }
 
-// A search is refused during a rolling upgrade, or if its shard has been split. Each of its slots
-// then gets a settlement.
+// A search is refused if its shard has been split. Each of its slots then gets a settlement.
 static void respond_searched(struct client *client, unsigned place, const struct reply *reply)
 {
     struct flush *flush = client->task.work;
-    bool is_refused = reply->error == ERR_NOT_YET || reply->error == ERR_BUSY;
     (void)place;
     if (reply->error == ERR_OK)
         for (size_t i = 0; i < slot_list_count(reply->value); i++)
             slot_set_remove(&flush->pop_slots, slot_list_get(reply->value, i) % SLOTS);
-    else if (!is_refused && flush->error == ERR_OK)
+    else if (reply->error != ERR_BUSY && flush->error == ERR_OK)
         flush->error = reply->error;
 }
 
