@@ -8,9 +8,9 @@
 #include "sim/workloads/workload.h"
 #include <stdio.h>
 
-// A record and a slot remember only so many writes, so the clients move on to new keys and slots.
 #define RETRIES_NAME "{i%u}%u"
-#define RETRIES_NAME_OF(number) (number) / IDEMPOTENCY_PLACES, (number) / RECORD_DONE_MAX
+#define RETRIES_NAME_OF(workload, number)                                                          \
+    (number) / IDEMPOTENCY_PLACES, (number) / writes_per_key(workload)
 
 enum { ATTEMPTS = 3, SOON_US = 5000, LATE_US = 2 * 1000 * 1000 };
 
@@ -36,6 +36,13 @@ struct retries {
     unsigned attempt_count;
 };
 
+// Below LEVEL_0_8, a record and a slot remember only so many writes, so the clients move on to new
+// keys and slots.
+static unsigned writes_per_key(const struct workload *workload)
+{
+    return workload->cluster->upgrades ? RECORD_DONE_MAX : IDEMPOTENCY_PLACES;
+}
+
 static struct write *write_of(const struct attempt *attempt)
 {
     return &((struct retries *)attempt->workload->state)->writes[attempt->number];
@@ -57,11 +64,15 @@ static void on_reply(void *context, const struct reply *reply)
     const struct attempt *attempt = context;
     struct workload *workload = attempt->workload;
     struct write *write = write_of(attempt);
-    const char *key = workload_key(workload, RETRIES_NAME, RETRIES_NAME_OF(attempt->number));
+    const char *key =
+        workload_key(workload, RETRIES_NAME, RETRIES_NAME_OF(workload, attempt->number));
     workload->pending--;
     workload->operations++;
     cluster_sim_trace(workload->cluster, "write %u of kind %d to %s: %s", attempt->number,
                       (int)write->kind, key, err_name(reply->error));
+    // After a long pause of the node, the stored result may have expired.
+    if ((workload_now_us(workload) - write->sent_us) / 1000 >= IDEMPOTENCY_REMEMBER_MS / 2)
+        return;
     if (contradicts(attempt, reply) && !ledger_excuses_retry(&workload->cluster->ledger, key))
         cluster_sim_key_loss(workload->cluster, key, "a retry of write %u to %s has another result",
                              attempt->number, key);
@@ -76,9 +87,7 @@ static void on_transaction_reply(void *context, const struct reply *reply)
     const struct attempt *attempt = context;
     struct cursor in = cursor_of(reply->value);
     struct step_result result = {.existed = false};
-    uint64_t age_ms = (workload_now_us(attempt->workload) - write_of(attempt)->sent_us) / 1000;
-    // After a long pause of the node, the stored reply may have expired.
-    enum err error = age_ms < CONDITIONAL_REMEMBER_MS / 2 ? reply->error : ERR_UNKNOWN;
+    enum err error = reply->error;
     (void)cursor_varint(&in);
     CHECK(error != ERR_OK || step_result_next(&in, &result));
     on_reply(context,
@@ -103,7 +112,7 @@ static void send_attempt(struct workload *workload, unsigned number)
     const struct write *write = &retries->writes[number];
     struct attempt *attempt = &retries->attempts[retries->attempt_count++];
     char key[sizeof workload->key];
-    snprintf(key, sizeof key, RETRIES_NAME, RETRIES_NAME_OF(number));
+    snprintf(key, sizeof key, RETRIES_NAME, RETRIES_NAME_OF(workload, number));
     const struct request request = {
         .kind = write->kind == WRITE_DELETE ? REQUEST_DELETE : REQUEST_PUT,
         .key = slice_of_text(key),
@@ -135,8 +144,8 @@ static void retries_act(struct workload *workload)
 static void retries_check(struct workload *workload)
 {
     const struct retries *retries = workload->state;
-    for (unsigned number = 0; number < retries->write_count; number += RECORD_DONE_MAX)
-        (void)workload_ask(workload, "del " RETRIES_NAME, RETRIES_NAME_OF(number));
+    for (unsigned number = 0; number < retries->write_count; number += writes_per_key(workload))
+        (void)workload_ask(workload, "del " RETRIES_NAME, RETRIES_NAME_OF(workload, number));
 }
 
 const struct workload_kind retry_workload = {.choice = CHOICE_RETRIES,

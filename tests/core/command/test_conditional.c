@@ -1,5 +1,6 @@
 #include "command_test.h"
 #include "core/executor/conditional.h"
+#include "core/txn/idempotency.h"
 
 static enum err run_put(const char *text, struct operation_id operation)
 {
@@ -30,7 +31,7 @@ COMMAND_TEST(test_conditional__forgets_an_idempotency_key_after_its_time)
 {
     const struct operation_id operation = {.low = 7};
     assert_int_equal(run_put("1", operation), ERR_OK);
-    fixture.source.txn.setting.now_ms += CONDITIONAL_REMEMBER_MS - 1;
+    fixture.source.txn.setting.now_ms += IDEMPOTENCY_REMEMBER_MS - 1;
     memory_source_run_due(&fixture.source, &fixture.executor);
     assert_int_equal(run_put("2", operation), ERR_EXISTS);
     fixture.source.txn.setting.now_ms += 2;

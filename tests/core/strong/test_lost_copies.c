@@ -3,6 +3,7 @@
 #include "broken_rule.h"
 #include "core/txn/field_timer.h"
 #include "damage_bench.h"
+#include "core/txn/idempotency.h"
 #include "testing.h"
 #include "core/strong/storage/key_counts.h"
 #include "core/strong/storage/key_index.h"
@@ -180,10 +181,11 @@ TEST_WITH(test_lost_copies__a_learner_tries_deletes_before_older_versions, NULL,
 // P loses the reply to a delete of KEY, after which the key was written again. B and Q are down.
 static void lose_reply(struct strong_bench *bench)
 {
-    const uint8_t place[] = {SYSTEM_DONE, 1};
+    struct store_key key;
     struct store_key name;
-    store_key_of(&name, BENCH_KEYSPACE, RECORD_SYSTEM, slot_of_key(slice_of_text(KEY)),
-                 slice_of(place, sizeof place));
+    store_key_of_key(&key, BENCH_KEYSPACE, slice_of_text(KEY));
+    idempotency_saved_name(&name, store_key_slice(&key), (struct operation_id){.high = 1, .low = 1},
+                           true);
     scenario_set_clocks(bench, ALL, 1000 * 1000);
     assert_int_equal(scenario_result(bench, scenario_write_once(bench, P, KEY, NULL, 1)), ERR_OK);
     (void)scenario_put(bench, KEY, "later");

@@ -1,5 +1,6 @@
 #include "core/txn/flush.h"
 #include "core/txn/keys.h"
+#include "core/txn/idempotency.h"
 #include "core/txn/requests.h"
 #include "memory_source.h"
 #include "testing.h"
@@ -234,6 +235,41 @@ TXN_TEST(test_txn__an_idempotency_key_outlives_overwrites_and_deletes)
     assert_int_equal(write_once(REQUEST_PUT, "3", 0).error, ERR_OK);
     assert_int_equal(write_once(REQUEST_DELETE, "", 2).error, ERR_OK);
     assert_true(has(slice_of_text("a"), "3"));
+}
+
+TXN_TEST(test_txn__an_idempotency_key_outlives_any_number_of_other_writes)
+{
+    enum { WRITES = 4 * IDEMPOTENCY_PLACES };
+    struct stamp versions[WRITES];
+    for (unsigned i = 0; i < WRITES; i++)
+        versions[i] = write_once(REQUEST_PUT, "old", i + 1).stamp;
+    assert_int_equal(write_once(REQUEST_PUT, "new", 0).error, ERR_OK);
+    for (unsigned i = 0; i < WRITES; i++)
+        assert_int_equal(stamp_compare(write_once(REQUEST_PUT, "old", i + 1).stamp, versions[i]),
+                         0);
+    assert_true(has(slice_of_text("a"), "new"));
+    for (unsigned i = 0; i < WRITES; i++) {
+        assert_int_equal(write_once(REQUEST_DELETE, "", i + 1).error, ERR_OK);
+        assert_int_equal(write_once(REQUEST_PUT, "newer", 0).error, ERR_OK);
+    }
+    for (unsigned i = 0; i < WRITES; i++) {
+        assert_int_equal(stamp_compare(write_once(REQUEST_PUT, "old", i + 1).stamp, versions[i]),
+                         0);
+        assert_int_equal(write_once(REQUEST_DELETE, "", i + 1).error, ERR_OK);
+    }
+    assert_true(has(slice_of_text("a"), "newer"));
+}
+
+TXN_TEST(test_txn__a_result_that_was_saved_before_an_upgrade_is_found_after_it)
+{
+    struct key key;
+    source.txn.setting.level = LEVEL_0_7;
+    (void)key_open(&source.txn, slice_of_text("a"), &key);
+    key_put_once(&source.txn, &key, slice_of_text("1"), 0, (struct operation_id){.low = 1});
+    assert_true(key_remove(&source.txn, &key));
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    assert_int_equal(write_once(REQUEST_PUT, "1", 1).error, ERR_OK);
+    assert_int_equal(source.counts[RECORD_KEY], 0);
 }
 
 TXN_TEST(test_txn__an_edit_in_place_is_a_write_that_an_abort_undoes)
