@@ -103,6 +103,17 @@ class TransactionsTest(test_redis.RedisTest):
         client.transaction(lambda pipeline: pipeline.incr("done"), "watched")
         self.assertEqual(client.get("done"), b"2")
 
+    def test_a_watched_key_in_another_database_is_checked_or_refused(self) -> None:
+        def last_reply(lines: bytes) -> bytes:
+            said = b"AUTH %s\r\nSELECT 8\r\nSET guard 1\r\nWATCH guard\r\n" % self.cluster.token.encode()
+            return self.say(said + lines.replace(b";", b"\r\n") + b"\r\n").rpartition(b"+QUEUED\r\n")[2]
+
+        self.new_client(1).set("guarded", "old")
+        self.assertRegex(last_reply(b"SELECT 0;MULTI;SET guarded new;EXEC"), b"^-EXECABORT .* watches a key in another")
+        self.assertEqual(last_reply(b"SELECT 0;MULTI;GET guarded;EXEC"), b"*1\r\n$3\r\nold\r\n")
+        self.assertEqual(last_reply(b"SET guard 2;SELECT 0;MULTI;GET guarded;EXEC"), b"*-1\r\n")
+        self.assertEqual(last_reply(b"SET guard 2;SELECT 0;WATCH guarded;MULTI;PING;EXEC"), b"*-1\r\n")
+
     def test_several_keys_change_at_once(self) -> None:
         client, other = self.new_client(1), self.new_client(3)
         client.delete("m1", "m2", "m3", "m4")

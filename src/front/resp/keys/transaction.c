@@ -11,7 +11,8 @@
 
 #include <stdlib.h>
 
-enum phase { QUEUEING, SUBMITTING, REPLYING };
+// CHECKING: the commands have run, and the watched keys of other databases are being checked.
+enum phase { QUEUEING, SUBMITTING, CHECKING, REPLYING };
 
 struct transaction {
     enum phase phase;
@@ -138,11 +139,10 @@ void transaction_queue(struct client *client, const struct command *command)
 
 // --- EXEC
 
-static void start_replying(struct client *client, struct slice replies)
+static void start_replying(struct client *client)
 {
     struct transaction *transaction = client->transaction;
     transaction->phase = REPLYING;
-    buf_append_slice(&transaction->replies, replies);
     transaction->unwritten = cursor_of(buf_slice(&transaction->replies));
     transaction->unserved = cursor_of(buf_slice(&transaction->locals));
     writer_array(&client->out, transaction->count);
@@ -184,10 +184,15 @@ static void finish_check(struct client *client, const struct result *result)
 
 static void finish_commands(struct client *client, const struct result *result)
 {
-    if (result->kind == RESULT_REPLIES)
-        start_replying(client, result->body);
-    else
+    if (result->kind != RESULT_REPLIES) {
         finish_check(client, result);
+        return;
+    }
+    buf_append_slice(&client->transaction->replies, result->body);
+    if (client->watches->keys.length > 0)
+        client->transaction->phase = CHECKING;
+    else
+        start_replying(client);
 }
 
 // Submits a request that checks the keys that the client watches in `keyspace`. If `with_commands`
@@ -240,20 +245,37 @@ bool transaction_is_executing(const struct client *client)
     return client->transaction != NULL && client->transaction->phase != QUEUEING;
 }
 
+// A commit covers one keyspace, so a key in another one could change between its check and the
+// commit.
+static void submit_commands(struct client *client, uint32_t keyspace)
+{
+    if ((client->transaction->flags & (WRITES | SCRIPTED)) == 0 ||
+        watches_are_all_in(client, keyspace)) {
+        submit(client, keyspace, true);
+        return;
+    }
+    writer_error(&client->out,
+                 "EXECABORT Transaction discarded because it writes to one database and watches a "
+                 "key in another: keep the watched keys in the transaction's database");
+    transaction_end(client);
+}
+
 void transaction_continue(struct client *client)
 {
+    const struct transaction *transaction = client->transaction;
+    bool has_watches = client->watches->keys.length > 0;
+    bool has_commands = transaction->phase == SUBMITTING && transaction->command_count > 0;
     uint32_t keyspace = 0;
-    uint32_t other = 0;
-    if (client->transaction->phase == REPLYING)
+    if (transaction->phase == REPLYING)
         continue_replying(client);
-    else if (client->transaction->command_count == 0 && client->watches->keys.length == 0)
-        start_replying(client, slice_of(NULL, 0));
-    else if (!client_keyspace(client, &keyspace))
-        transaction_end(client);
-    else if (watches_find_other(client, keyspace, &other))
-        submit(client, other, false);
+    else if (!has_commands && !has_watches)
+        start_replying(client);
+    else if (!has_commands)
+        submit(client, watches_first_keyspace(client), false);
+    else if (client_keyspace(client, &keyspace))
+        submit_commands(client, keyspace);
     else
-        submit(client, keyspace, true);
+        transaction_end(client);
 }
 
 void transaction_write_ready(struct client *client)

@@ -4,8 +4,9 @@
 // the other queued commands, such as INFO, run afterwards while the replies are written
 // in order. PUBLISH is part of the transaction if any other command may write.
 //
-// A transaction covers one keyspace. Keys that the client watches in other databases are checked
-// just before the transaction runs, with one request per database.
+// A transaction covers one keyspace. If the client watches keys in other databases, a transaction
+// that may write is refused. One that only reads runs first, and those keys are checked afterwards:
+// if they are still unchanged, they were unchanged while it read.
 #ifndef BRUSIO_FRONT_RESP_KEYS_TRANSACTION_H
 #define BRUSIO_FRONT_RESP_KEYS_TRANSACTION_H
 

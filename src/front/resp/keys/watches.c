@@ -24,14 +24,22 @@ static void append_watch(struct buf *out, uint32_t keyspace, const struct watch 
     watch_append(out, watch);
 }
 
-bool watches_find_other(const struct client *client, uint32_t keyspace, uint32_t *other)
+bool watches_are_all_in(const struct client *client, uint32_t keyspace)
 {
     struct cursor in = cursor_of(buf_slice(&client->watches->keys));
     struct watch watch;
-    while (next_watch(&in, other, &watch))
-        if (*other != keyspace)
-            return true;
-    return false;
+    uint32_t id = 0;
+    while (next_watch(&in, &id, &watch))
+        if (id != keyspace)
+            return false;
+    return true;
+}
+
+uint32_t watches_first_keyspace(const struct client *client)
+{
+    struct cursor in = cursor_of(buf_slice(&client->watches->keys));
+    CHECK(cursor_left(&in) > 0);
+    return cursor_u32_be(&in);
 }
 
 void watches_take(struct client *client, uint32_t keyspace, struct buf *out)

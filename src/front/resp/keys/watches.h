@@ -13,8 +13,10 @@ struct watches {
 
 void watches_clear(struct client *client);
 
-// Finds a keyspace other than `keyspace` in which the client watches keys.
-bool watches_find_other(const struct client *client, uint32_t keyspace, uint32_t *other);
+bool watches_are_all_in(const struct client *client, uint32_t keyspace);
+
+// Returns the keyspace of the first watched key. The client must watch one.
+uint32_t watches_first_keyspace(const struct client *client);
 
 // Removes the client's watched keys in `keyspace`, and appends them to `out` in the encoding that
 // EXEC sends (core/command/program.h).
