@@ -165,11 +165,11 @@ void writer_too_large(struct writer *out, uint64_t account_bytes)
     writer_error(out,
                  "ERR the command exceeds a size limit and was not executed: a key may have "
                  "%u KiB and an element %u MiB; a transaction may write %zu MiB or %zu records, "
-                 "and one command may load %zu MiB",
+                 "one command may load %zu MiB, and the reply to a write may have %u MiB",
                  LONG_KEY_BYTES_MAX >> 10, VALUE_BYTES_MAX >> 20,
                  memory_share_of(account_bytes, SHARE_WRITE) >> 20,
                  memory_share_of(account_bytes, SHARE_RECORDS),
-                 memory_share_of(account_bytes, SHARE_READ) >> 20);
+                 memory_share_of(account_bytes, SHARE_READ) >> 20, TXN_WRITE_REPLY_BYTES_MAX >> 20);
 }
 
 void writer_failure(struct writer *out, const struct caller *caller, enum err error)

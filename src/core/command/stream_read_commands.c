@@ -6,9 +6,6 @@
 
 #include <stdlib.h>
 
-// XREADGROUP records each delivery. It stops at these limits, whatever its COUNT, so that a large
-// backlog cannot make it exceed the size of a transaction.
-enum { DELIVERIES_MAX = 10000, DELIVERY_BYTES_MAX = 16 << 20 };
 // A blocked XREADGROUP runs about once per second. It updates its consumer's `seen_ms` only this
 // often, because the update is a replicated write.
 enum { SEEN_INTERVAL_MS = 10000 };
@@ -25,9 +22,8 @@ struct read {
     uint64_t timeout_ms;
     size_t first_key;
     size_t key_count;
-    size_t mark;        // the offset in the output buffer at which the reply starts
-    size_t streams;     // the number of streams in the reply
-    uint64_t delivered; // the number of entries in the reply of XREADGROUP
+    size_t mark;    // the offset in the output buffer at which the reply starts
+    size_t streams; // the number of streams in the reply
 };
 
 static size_t id_position(const struct read *read, size_t key)
@@ -198,11 +194,14 @@ static void read_entries(struct read *read, size_t key, struct stream *stream)
     }
 }
 
-// Counts one delivery, and returns whether the reply has room for another.
-static bool count_delivery(struct read *read)
+// Fails the command as soon as its reply is too large to be replicated, instead of after it has
+// recorded the deliveries of a whole backlog.
+static bool can_deliver_more(const struct read *read)
 {
-    return ++read->delivered < DELIVERIES_MAX &&
-           writer_mark(read->call->out) - read->mark < DELIVERY_BYTES_MAX;
+    struct txn *txn = read->call->txn;
+    if (writer_mark(read->call->out) - read->mark > TXN_WRITE_REPLY_BYTES_MAX)
+        txn_fail(txn, ERR_TOO_LARGE);
+    return txn->error == ERR_OK;
 }
 
 static void deliver_new(struct read *read, size_t key, struct stream_group *group,
@@ -225,7 +224,7 @@ static void deliver_new(struct read *read, size_t key, struct stream_group *grou
             consumer->active_ms = now_ms;
         }
         count++;
-    } while (count_delivery(read) && count < range.count && tree_next(&at));
+    } while (can_deliver_more(read) && count < range.count && tree_next(&at));
     writer_array_at(out, mark, count);
     stream_group_save(group);
 }
@@ -258,7 +257,7 @@ static void deliver_history(struct read *read, size_t key, const struct stream_g
     // The cursor stays valid during the loop, because a redelivery does not modify the tree that it
     // iterates over (STREAM_CONSUMER_PENDING).
     for (bool more = stream_span_first(&pending, &at); more;
-         more = count_delivery(read) && count < read->count && stream_span_next(&pending, &at)) {
+         more = can_deliver_more(read) && count < read->count && stream_span_next(&pending, &at)) {
         redeliver(read, group, consumer, stream_delivery_at(group, &at));
         count++;
     }

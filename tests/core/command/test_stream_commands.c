@@ -96,16 +96,18 @@ COMMAND_TEST(test_stream_commands__entries_are_claimed_after_their_idle_time)
     EXPECT("xpending s g - + 10 a", "[[1-1, a, :0, :1]]");
 }
 
-COMMAND_TEST(test_stream_commands__a_large_backlog_is_delivered_in_parts)
+COMMAND_TEST(test_stream_commands__a_large_backlog_is_delivered_whole)
 {
     add_entries(10050);
     EXPECT("xgroup create s g 0", "+OK");
     EXPECT("xgroup create s other 0", "+OK");
     run_line("xreadgroup group other a count 3 streams s >");
+    run_line("xreadgroup group g b count 20 streams s >");
     run_line("xreadgroup group g a streams s >");
-    run_line("xreadgroup group g b streams s >");
-    EXPECT("xpending s g", "[:10050, 1-0, 1-10049, [[a, 10000], [b, 50]]]");
-    EXPECT("xgroup delconsumer s g b", ":50");
+    EXPECT("xpending s g", "[:10050, 1-0, 1-10049, [[a, 10030], [b, 20]]]");
+    run_line("xreadgroup group g a streams s 0");
+    EXPECT("xpending s g 1-10049 + 1", "[[1-10049, a, :0, :2]]");
+    EXPECT("xgroup delconsumer s g b", ":20");
     EXPECT("xgroup destroy s g", ":1");
     EXPECT("xpending s other", "[:3, 1-0, 1-2, [[a, 3]]]");
     EXPECT("xtrim s maxlen 0", ":10050");
