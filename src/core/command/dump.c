@@ -130,6 +130,11 @@ static enum err read_payload(struct restoration *restoration, struct slice paylo
     return is_whole && value->item_count > 0 && !value->has_producers ? ERR_OK : ERR_INVALID;
 }
 
+enum err dump_check(struct txn *txn, struct key *key, struct slice payload)
+{
+    return read_payload(&(struct restoration){.txn = txn, .key = key}, payload, measure_item);
+}
+
 // The first pass over the payload only checks it, so that an error leaves the key unchanged.
 enum err dump_restore(struct txn *txn, struct key *key, struct slice payload, uint64_t expiry_ms)
 {

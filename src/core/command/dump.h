@@ -19,5 +19,7 @@ void dump_write(struct txn *txn, const struct key *key, struct buf *out);
 // it exceeds a limit; nothing has then been written. A duplicate member fails the transaction.
 WARN_UNUSED enum err dump_restore(struct txn *txn, struct key *key, struct slice payload,
                                   uint64_t expiry_ms);
+// Returns the error of dump_restore, but writes nothing.
+WARN_UNUSED enum err dump_check(struct txn *txn, struct key *key, struct slice payload);
 
 #endif

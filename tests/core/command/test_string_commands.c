@@ -80,3 +80,13 @@ COMMAND_TEST(test_string_commands__msetex_sets_all_keys_or_none)
     EXPECT("ttl b", ":-1");
     EXPECT("msetex 2 a 1 b", "-ERR wrong number of key-value pairs");
 }
+
+COMMAND_TEST(test_string_commands__a_past_expiry_time_deletes_the_key)
+{
+    fixture.source.txn.setting.now_ms = 5000;
+    EXPECT("set absent 1 pxat 1", "+OK");
+    EXPECT("mset a old b old", "+OK");
+    EXPECT("set a new get exat 1", "old");
+    EXPECT("msetex 2 b new c new pxat 1", ":1");
+    assert_int_equal(fixture.source.counts[RECORD_KEY], 0);
+}

@@ -1,6 +1,5 @@
 """Runs one sequence of commands on both servers and compares replies, data and keyspace events."""
 
-import collections
 import dataclasses
 import os
 import re
@@ -79,7 +78,7 @@ class Mismatch:
 class Server:
     def __init__(self, port: int, password: str | None, protocol: int) -> None:
         self.client = Connection(port, password, protocol)
-        self.client.require(b"CONFIG", b"SET", b"notify-keyspace-events", b"KEA")
+        self.client.require(b"CONFIG", b"SET", b"notify-keyspace-events", b"KEAn")
         self.subscriber = Connection(port, password, 2)
         self.subscriber.require(b"PSUBSCRIBE", b"__keyspace@0__:*")
 
@@ -90,17 +89,17 @@ class Server:
     def keys(self) -> list[bytes]:
         return sorted(key[1:] for key in self.client.require(b"KEYS", b"*")[1:])
 
-    def take_events(self) -> dict[bytes, list[bytes]]:
-        """Returns the events of each key since the last call. The order of events of different keys is unspecified."""
+    def take_events(self) -> list[tuple[bytes, bytes]]:
+        """Returns the events and their keys since the last call."""
         self.client.require(b"SET", LAST_KEY, b"")
-        events = collections.defaultdict(list)
+        events = []
         while True:
             *_, channel, event = self.subscriber.read()
             key = channel.partition(b":")[2]
             if key != LAST_KEY:
-                events[key].append(event[1:])
+                events.append((event[1:], key))
             elif event == b"$set":
-                return dict(events)
+                return events
 
 
 class Comparison:
@@ -147,10 +146,11 @@ class Comparison:
 
     def compare_events(self) -> Mismatch | None:
         redis, brusio = (server.take_events() for server in self.servers)
-        for key in sorted({*redis, *brusio}):
-            if redis.get(key) != brusio.get(key):
-                return Mismatch("events", f"events of {key!r}", redis.get(key), brusio.get(key))
-        return None
+        for key in sorted({key for _, key in redis + brusio}):
+            pair = [[event for event, name in events if name == key] for events in (redis, brusio)]
+            if pair[0] != pair[1]:
+                return Mismatch("events", f"events of {key!r}", *pair)
+        return None if redis == brusio else Mismatch("events", "events of all keys", redis, brusio)
 
     def run(self, setup: list[Call], calls: list[Call], mode: str) -> Mismatch | None:
         """Starts without keys, scripts and functions. Returns the first mismatch that is not an accepted one."""
@@ -161,10 +161,7 @@ class Comparison:
         mismatch = self.compare_replies(setup, "pipelined")
         for server in self.servers:
             server.take_events()
-        mismatch = mismatch or self.compare_replies(calls, mode) or self.compare_data()
-        # Brusio keeps only the last eight events of a key in one batch of writes.
-        if mismatch is None and mode == "alone":
-            mismatch = self.compare_events()
+        mismatch = mismatch or self.compare_replies(calls, mode) or self.compare_data() or self.compare_events()
         return None if mismatch is None or self.is_accepted(mismatch, mode) else mismatch
 
     def shrink(self, setup: list[Call], calls: list[Call], mode: str, mismatch: Mismatch) -> str:

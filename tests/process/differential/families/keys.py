@@ -13,6 +13,10 @@ FAMILY = Family(
         "milliseconds": lambda rng: rng.choice([rng.randrange(10 ** 8, 10 ** 12)] * 5 + [0, -1, INT64_MAX]),
         "unix-seconds": [33177117420, 33177117420, 33177117421, 44177117420, 0, -1, INT64_MAX],
         "unix-milliseconds": [33177117420000, 33177117420000, 33177117420499, 44177117420500, 0, -1],
+        # A string, a list and a hash, as DUMP of Redis 7.0 returns them.
+        "payload": [bytes.fromhex("0004746578740a007cf3266dcab5a531"),
+                    bytes.fromhex("1201020d0d0000000200816102816202ff0a0068eb0a891341bbb1"),
+                    bytes.fromhex("100d0d0000000200816602817602ff0a0020f13d442354089d")],
     },
     commands=[
         Command("SET <string> <value>", 3),
@@ -35,6 +39,8 @@ FAMILY = Family(
         Command("EXPIRETIME <key>", normalize=sign),
         Command("PEXPIRETIME <key>", normalize=sign),
         Command("DUMP <key>", 0.5, normalize=shape, may_mutate=False),
+        Command("RESTORE <key> (0 | 1 | 33177117420000) <payload> ABSTTL [REPLACE]", 2, may_mutate=False),
+        Command("SET <key> <value> [NX | XX] [GET] (EXAT | PXAT) 1", since=(8, 8), may_mutate=False),
         Command("RESTORE <key> (0 | -1 | <milliseconds>) <value> [REPLACE] [ABSTTL] [IDLETIME <count> | FREQ <count>]"),
     ],
     differences=[
