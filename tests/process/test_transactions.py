@@ -132,9 +132,14 @@ class TransactionsTest(test_redis.RedisTest):
         pipeline = client.pipeline().mset({"m1": "x"}).rename("m1", "m5").msetnx({"m5": 1, "m6": 1}).get("m5")
         self.assertEqual(pipeline.execute(), [True, True, 0, b"x"])
 
+    def test_a_new_keyspace_is_atomic_across_slots(self) -> None:
+        self.cluster.succeed("keyspaces", "create", "orders")
+        self.cluster.succeed("call", "--keyspace", "orders", "mset", "a", "1", "b", "2")
+        self.assertEqual(self.cluster.succeed("get", "b", "--keyspace", "orders").output, "2")
+
     def test_across_slots_it_takes_one_primary(self) -> None:
         client = self.new_client(1)
-        self.cluster.succeed("keyspaces", "create", "spread")
+        self.cluster.succeed("keyspaces", "create", "spread", "--primaries", "spread")
         listed = self.cluster.client(1).ask("GET", "/v1/keyspaces").json()["keyspaces"]
         number = next(entry["id"] for entry in listed if entry["name"] == "spread")
         client.execute_command("SELECT", number)

@@ -61,8 +61,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                        "replicas are in sync (default auto: 2 with\n"
                                        "full replication on 3 nodes or more, else 1)"),
     [OPTION_PRIMARIES] = SPEC_CHOICE("primaries", "one|spread",
-                                     "one: a single node orders all writes, so a\n"
-                                     "transaction can use any keys;\n"
+                                     "one (default): a single node orders all\n"
+                                     "writes, so a transaction can use any keys;\n"
                                      "spread: each node orders the writes to a\n"
                                      "share of the keys (strategy 'full' only)"),
     [OPTION_PREFERRED_NODE] = SPEC_NUMBER("preferred-node", "NODE", 0, CLUSTER_NODES_MAX,

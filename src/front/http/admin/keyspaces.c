@@ -206,6 +206,8 @@ static bool take_strong(struct exchange *exchange, const json_t *fields,
     *change = (struct change){.kind = CHANGE_KEYSPACE_CREATE,
                               .strategy = STRATEGY_FULL,
                               .replication_factor = REPLICATION_FACTOR_DEFAULT,
+                              .sets_primaries = true,
+                              .primaries = PRIMARIES_ONE,
                               .options.pops = exchange->front->default_pops};
     if (change->options.pops != POPS_ONCE)
         change->sets_options = SETS_POPS;

@@ -30,9 +30,9 @@ bool placement_take_primaries(struct exchange *exchange, const json_t *fields,
 {
     struct slice name;
     struct errmsg problem;
-    change->sets_primaries = members_have(fields, "primaries");
-    if (!change->sets_primaries)
+    if (!members_have(fields, "primaries"))
         return true;
+    change->sets_primaries = true;
     if (members_text(fields, "primaries", &name, &problem) != ERR_OK)
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);
     else if (primaries_parse(name, &change->primaries) != ERR_OK)
