@@ -10,7 +10,6 @@ x-node: &node
     BRUSIOD_LISTEN: "0.0.0.0:5100"
     BRUSIOD_TOKEN_FILE: /run/secrets/token
     BRUSIOD_KEY_FILE: /run/secrets/key
-    BRUSIOD_MIN_IN_SYNC: "2"
     # Every node is named, because a shared name would list only the containers that are running.
     BRUSIOD_JOIN: node1:5100,node2:5100,node3:5100
   secrets: [token, key]

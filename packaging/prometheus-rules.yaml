@@ -61,7 +61,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Writes to keyspace {{ $labels.keyspace }} are acknowledged with only one complete copy.
-          description: Start the nodes that are down, and set `min-in-sync` to 2 to refuse such writes.
+          description: End any drill, start the nodes that are down, and check the replication factor and `min-in-sync`.
       - alert: BrusioNoFailureTolerance
         expr: brusio_nodes_that_may_fail == 0
         for: 5m

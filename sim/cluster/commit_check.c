@@ -4,12 +4,49 @@
 
 #include <inttypes.h>
 
-static bool has_three_members(const struct cluster_map *map)
+static node_set counted_members(const struct cluster_map *map)
 {
-    unsigned count = 0;
+    node_set nodes = 0;
     for (unsigned i = 0; i < map->node_count; i++)
-        count += map->nodes[i].state != NODE_FAILED && !map->nodes[i].leaving;
-    return count >= 3;
+        if (map->nodes[i].state != NODE_FAILED && !map->nodes[i].leaving)
+            nodes |= node_bit(map->nodes[i].id);
+    return nodes;
+}
+
+// Returns whether the setting `auto` promises two copies in the shards that are meant to have them.
+static bool promises_two_copies(const struct cluster_map *map, const struct keyspace *keyspace)
+{
+    unsigned members = node_set_count(counted_members(map));
+    if (!keyspace->has_auto_minimum)
+        return false;
+    if (!cluster_map_speaks(map, LEVEL_0_8))
+        return keyspace->strategy == STRATEGY_FULL && members >= 3;
+    return members >= 2 &&
+           (keyspace->strategy == STRATEGY_FULL || keyspace->replication_factor >= 2);
+}
+
+// A drill can leave some shards of a sharded keyspace with one copy.
+static bool is_drill_of_shards(const struct cluster_map *map, const struct keyspace *keyspace)
+{
+    return keyspace->strategy == STRATEGY_CONSISTENT && cluster_map_in_state(map, NODE_FAILED) != 0;
+}
+
+// No failure may reduce a shard that has two copies outside the drill to a single one.
+static void check_shrinks(struct cluster_sim *cluster, const struct cluster_map *next,
+                          const struct map_keyspace *after)
+{
+    const struct map_keyspace *before = cluster_map_keyspace(&cluster->newest, after->keyspace.id);
+    node_set down = cluster_map_in_state(next, NODE_DOWN) & counted_members(next);
+    for (uint16_t slot = 0; before != NULL && down != 0 && slot < SLOTS; slot++) {
+        node_set previous = map_keyspace_slot(before, slot)->in_sync;
+        node_set remaining = map_keyspace_slot(after, slot)->in_sync;
+        if (node_set_count(remaining) == 1 && (remaining & previous & counted_members(next)) != 0 &&
+            (previous & ~remaining & down) != 0) {
+            cluster_sim_violation(cluster, "slot %u of the keyspace %s continues on one copy", slot,
+                                  after->keyspace.name);
+            return;
+        }
+    }
 }
 
 static bool needs_two_copies(const struct cluster_sim *cluster, uint32_t keyspace)
@@ -31,10 +68,14 @@ static bool has_two_live_copies(const struct cluster_map *map, const struct map_
 void commit_check_map(struct cluster_sim *cluster, const struct cluster_map *next)
 {
     struct keyspace_ids bound = {0};
-    for (unsigned i = 0; i < next->keyspace_count && has_three_members(next); i++) {
+    for (unsigned i = 0; i < next->keyspace_count; i++) {
         const struct keyspace *keyspace = &next->keyspaces[i].keyspace;
-        if (!keyspace->has_auto_minimum || keyspace->strategy != STRATEGY_FULL)
+        if (!promises_two_copies(next, keyspace))
             continue;
+        if (is_drill_of_shards(next, keyspace)) {
+            check_shrinks(cluster, next, &next->keyspaces[i]);
+            continue;
+        }
         if (!needs_two_copies(cluster, keyspace->id) &&
             !has_two_live_copies(next, &next->keyspaces[i]))
             continue;

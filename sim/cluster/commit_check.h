@@ -2,8 +2,8 @@
 // disks.
 //
 //  1. A majority of the in-sync replicas has synced each committed batch (rule 82).
-//  2. With the setting `auto`, three members commit no write on one copy, in any keyspace
-//     (rule 92).
+//  2. With the setting `auto`, no write is committed on one copy in a shard that is meant to have
+//     several (rule 92).
 #ifndef BRUSIO_SIM_CLUSTER_COMMIT_CHECK_H
 #define BRUSIO_SIM_CLUSTER_COMMIT_CHECK_H
 

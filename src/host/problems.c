@@ -74,6 +74,7 @@ static void describe_replicas(const struct inputs *in, const struct keyspace *ke
     char nodes[NODES_TEXT_BYTES];
     char cause[KEYSPACE_NAME_BYTES_MAX + 80];
     node_set serving = set->in_sync & cluster_map_live(in->map);
+    unsigned needed = cluster_map_min_in_sync(in->map, keyspace, set->in_sync);
     out->keyspace = keyspace->name;
     out->nodes = serving == 0 ? set->in_sync : (set->in_sync | set->target) & ~serving;
     node_id drilled = node_set_first(out->nodes & cluster_map_in_state(in->map, NODE_FAILED));
@@ -92,26 +93,24 @@ static void describe_replicas(const struct inputs *in, const struct keyspace *ke
             out->text, sizeof out->text,
             "writes to keyspace '%s' need %u in-sync replicas, and are waiting for the catch-up "
             "of %s: retry later, or run `brusio keyspaces change %s --min-in-sync %u`",
-            keyspace->name, keyspace->min_in_sync, nodes_text(out->nodes, nodes), keyspace->name,
+            keyspace->name, needed, nodes_text(out->nodes, nodes), keyspace->name,
             node_set_count(serving));
     } else {
         snprintf(
             out->text, sizeof out->text,
             "writes to keyspace '%s' fail, because they need %u in-sync replicas: start %s and "
             "wait for the catch-up, or run `brusio keyspaces change %s --min-in-sync %u`",
-            keyspace->name, keyspace->min_in_sync,
-            out->nodes != 0 ? nodes_text(out->nodes, nodes) : "a new node", keyspace->name,
-            node_set_count(serving));
+            keyspace->name, needed, out->nodes != 0 ? nodes_text(out->nodes, nodes) : "a new node",
+            keyspace->name, node_set_count(serving));
     }
 }
 
 static bool find_too_few_replicas(const struct inputs *in, struct problem *out)
 {
-    node_set live = cluster_map_live(in->map);
     for (unsigned i = 0; i < in->map->keyspace_count && in->status.cut_off_us == 0; i++) {
         const struct map_keyspace *keyspace = &in->map->keyspaces[i];
         for (unsigned j = 0; j < keyspace->set_count; j++) {
-            if (node_set_count(keyspace->sets[j].in_sync & live) >= keyspace->keyspace.min_in_sync)
+            if (cluster_map_has_min_in_sync(in->map, &keyspace->keyspace, &keyspace->sets[j]))
                 continue;
             describe_replicas(in, &keyspace->keyspace, &keyspace->sets[j], out);
             return true;
@@ -266,7 +265,8 @@ bool problem_find_unmet_minimum(const struct host *host, const struct map_keyspa
         unsigned serving = node_set_count(keyspace->sets[i].in_sync & cluster_map_live(in.map));
         if (serving == 0)
             return false;
-        if (found == NULL && serving < keyspace->keyspace.min_in_sync)
+        if (found == NULL &&
+            !cluster_map_has_min_in_sync(in.map, &keyspace->keyspace, &keyspace->sets[i]))
             found = &keyspace->sets[i];
     }
     if (found != NULL)

@@ -89,9 +89,9 @@ bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTE
     if (count > 0)
         snprintf(out, WARNING_BYTES_MAX,
                  "writes to keyspace '%s'%s are acknowledged with only one complete copy, so one "
-                 "disk failure can lose them: bring another replica in sync, and run `brusio "
-                 "keyspaces change %s --min-in-sync 2` to refuse such writes",
-                 name, others, name);
+                 "disk failure can lose them: end any drill, bring another replica in sync, "
+                 "and check the replication factor and min-in-sync in `brusio keyspaces`",
+                 name, others);
     return count > 0;
 }
 

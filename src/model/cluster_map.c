@@ -1,6 +1,7 @@
 #include "model/cluster_map.h"
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "base/hash.h"
 #include "model/stamp.h"
 
@@ -141,6 +142,33 @@ node_set cluster_map_set_aside(const struct cluster_map *map)
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
             nodes |= map->keyspaces[i].sets[j].aside;
     return nodes;
+}
+
+node_set cluster_map_counted_members(const struct cluster_map *map)
+{
+    node_set nodes = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (!map->nodes[i].leaving && map->nodes[i].state != NODE_FAILED)
+            nodes |= node_bit(map->nodes[i].id);
+    return nodes;
+}
+
+unsigned cluster_map_min_in_sync(const struct cluster_map *map, const struct keyspace *keyspace,
+                                 node_set in_sync)
+{
+    bool may_rise = keyspace->has_auto_minimum && keyspace->min_in_sync < 2 &&
+                    (keyspace->strategy == STRATEGY_FULL || keyspace->replication_factor > 1) &&
+                    cluster_map_speaks(map, LEVEL_0_8) && RULE(AUTO_MINIMUM);
+    if (may_rise && node_set_count(in_sync & cluster_map_counted_members(map)) >= 2)
+        return 2;
+    return keyspace->min_in_sync;
+}
+
+bool cluster_map_has_min_in_sync(const struct cluster_map *map, const struct keyspace *keyspace,
+                                 const struct replica_set *set)
+{
+    return node_set_count(set->in_sync & cluster_map_live(map)) >=
+           cluster_map_min_in_sync(map, keyspace, set->in_sync);
 }
 
 uint8_t cluster_map_lag_limit(const struct cluster_map *map, const struct map_keyspace *keyspace,

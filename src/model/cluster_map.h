@@ -233,6 +233,19 @@ node_set cluster_map_quorum_users(const struct cluster_map *map);
 // Returns the members that have a copy that is set aside.
 node_set cluster_map_set_aside(const struct cluster_map *map);
 
+// Returns the members that count as copies under the setting `auto`: those that are neither leaving
+// nor in a drill. A member that is down counts, however long it has been down.
+node_set cluster_map_counted_members(const struct cluster_map *map);
+
+// Returns how many live replicas the writes of a shard with the replicas `in_sync` need. Under the
+// setting `auto`, this can exceed the keyspace's `min_in_sync`, which all shards share (rule 92).
+unsigned cluster_map_min_in_sync(const struct cluster_map *map, const struct keyspace *keyspace,
+                                 node_set in_sync);
+
+// Returns whether the shard has enough live in-sync replicas for writes (rule 27).
+bool cluster_map_has_min_in_sync(const struct cluster_map *map, const struct keyspace *keyspace,
+                                 const struct replica_set *set);
+
 // Returns how many in-sync replicas of `set` need not have synced a batch when it commits (rule
 // 82).
 uint8_t cluster_map_lag_limit(const struct cluster_map *map, const struct map_keyspace *keyspace,

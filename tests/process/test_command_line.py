@@ -180,12 +180,11 @@ class CommandLine(cluster.ClusterTest):
         keyspace = self.cluster.client(3).ask("GET", "/v1/keyspaces/default").json()["keyspace"]
         self.assertEqual((keyspace["strategy"], keyspace["replication_factor"]), ("consistent", 2))
 
-    def test_sharding_warns_that_it_lowers_the_automatic_minimum(self):
-        self.run_json("keyspaces", "create", "warned")
-        change = ("keyspaces", "change", "warned", "--strategy", "consistent")
-        self.assertIn("'brusio keyspaces change warned --min-in-sync 2'", self.cluster.succeed(*change).errors)
-        self.run_command(OK, *change, "--min-in-sync", "2")
-        self.run_json("keyspaces", "delete", "warned", "--yes")
+    def test_sharding_keeps_the_automatic_minimum(self):
+        self.run_json("keyspaces", "create", "kept")
+        self.run_command(OK, "keyspaces", "change", "kept", "--strategy", "consistent")
+        self.assertEqual(self.cluster.client(1).ask("GET", "/v1/keyspaces/kept").json()["keyspace"]["min_in_sync"], 2)
+        self.run_json("keyspaces", "delete", "kept", "--yes")
 
     def test_keyspaces(self):
         self.run_json("keyspaces", "create", "made", "--strategy", "consistent", "--replication-factor", "2")

@@ -93,6 +93,32 @@ class DestroyedReplica(LastCopyTest):
                              lambda n=node: self.brusio(n, "recover", str(n)).status == 0)
 
 
+class DefaultMinimum(LastCopyTest):
+    def test_one_of_two_nodes_acknowledges_no_write(self):
+        fleet = self.fleet
+        fleet.begin(2)
+        self.write_kept([1])
+        fleet.stop_node(2)
+        self.assertIn(fleet.client(1).write("alone", "1").status, (503, 504))
+        self.assertEqual(self.brusio(1, "keyspaces", "change", "default", "--min-in-sync", "1").status, 0)
+        self.write_through(1, "alone", "1")
+
+    def test_a_shard_below_its_minimum_is_copied_before_the_repair_delay_ends(self):
+        fleet = self.fleet
+        fleet.begin(3, "--strategy", "consistent", "--replication-factor", "2", "--repair-delay", "1h")
+        self.write_kept([1])
+        fleet.kill(3)
+        self.rewrite([1], "repaired")
+        fleet.stop_node(2)
+        fleet.destroy(1)
+        fleet.launch(2)
+        fleet.launch(3)
+        fleet.await_serving(2, 3)
+        for key in self.values:
+            cluster.wait_for(f"{key} is committed", lambda key=key: fleet.client(2).read(key).status == 200)
+        self.expect_kept([2])
+
+
 class Rollback(LastCopyTest):
     def test_the_cluster_halts_until_an_operator_keeps_the_intact_node(self):
         fleet = self.fleet

@@ -35,7 +35,8 @@ class PartialFailuresTest(cluster.ClusterTest):
         cluster.wait_for(f"a write through node {node}", lambda: self.nodes.client(node).put("key", b"v").status < 300)
 
     def test_the_only_voter_hands_its_vote_over_when_it_stops(self) -> None:
-        self.adopt(daemons.Daemons(2, "--durability", "interval", lease_ms=cluster.DEFAULT_LEASE_MS))
+        self.adopt(daemons.Daemons(2, "--durability", "interval", "--min-in-sync", "1",
+                                   lease_ms=cluster.DEFAULT_LEASE_MS))
         self.nodes.start()
         for stopped, other in ((1, 2), (2, 1)):
             self.nodes.stop_node(stopped)
@@ -97,7 +98,8 @@ class PartialFailuresTest(cluster.ClusterTest):
             cluster.wait_for("zone a is down", lambda: all(self.member(lost, node)["down_reason"] for lost in (1, 2)))
         nodes.await_serving(*nodes.numbers())
         self.expect_values(values, nodes)
-        self.write_all(values, nodes)
+        for key in values:
+            cluster.wait_for(f"{key} has two copies", lambda key=key: nodes.client(3).write(key, "new").status == 200)
 
     # The name sorts last, because this test moves the process into a network namespace.
     def test_with_a_broken_link_the_replica_is_excluded_until_the_link_works(self) -> None:

@@ -59,7 +59,6 @@ spec:
             - --listen={{ .Values.listenHost }}:5100
             - --advertise-peer=$(POD_NAME).$(PEERS):5100
             - --advertise-http=$(POD_NAME).$(PEERS):5000
-            - --min-in-sync=2
             - --init
             # The service name lists only pods that already have an address. Naming the first three
             # pods keeps one of them from bootstrapping a cluster on its own.

@@ -204,23 +204,6 @@ enum exit_code keyspaces_create_command(struct session *session)
     return finish(session, e, "created", &copies, &detail);
 }
 
-// Sharding lowers an automatic `min-in-sync` to 1. The change stands even if this check fails.
-static void warn_of_single_copies(struct session *session)
-{
-    struct keyspace_list list;
-    keyspace_list_init(&list);
-    const struct keyspace_entry *entry = NULL;
-    if (keyspace_list_fetch(&list, &session->client, &(struct errmsg){0}) == ERR_OK)
-        entry = keyspace_list_find(&list, session->words[0]);
-    bool could_require_two = entry != NULL && entry->has_auto_minimum && entry->copies.wanted > 1;
-    if (could_require_two && entry->min_in_sync == 1)
-        fprintf(stderr,
-                "brusio: after failures, a write can be acknowledged on one copy; "
-                "to require two, run 'brusio keyspaces change %s --min-in-sync 2'\n",
-                entry->name);
-    keyspace_list_release(&list);
-}
-
 enum exit_code keyspaces_change_command(struct session *session)
 {
     struct errmsg detail = {0};
@@ -231,8 +214,6 @@ enum exit_code keyspaces_change_command(struct session *session)
     struct keyspace_settings settings = settings_of(session);
     enum err e = keyspace_change(&session->client, session->words[0], &settings, &copies, &detail);
     json_decref(settings.options);
-    if (e == ERR_OK && settings.strategy != NULL && !session->output.json)
-        warn_of_single_copies(session);
     return finish(session, e, "changed", &copies, &detail);
 }
 

@@ -58,8 +58,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                               "current number of copies if that is higher)"),
     [OPTION_MIN_IN_SYNC] = SPEC_NUMBER("min-in-sync", "COUNT|auto", 1, MIN_IN_SYNC_AUTO - 1,
                                        "reject writes while fewer than COUNT\n"
-                                       "replicas are in sync (default auto: 2 with\n"
-                                       "full replication on 3 nodes or more, else 1)"),
+                                       "replicas are in sync (default auto: 2 if\n"
+                                       "keys are meant to have several copies)"),
     [OPTION_PRIMARIES] = SPEC_CHOICE("primaries", "one|spread",
                                      "one (default): a single node orders all\n"
                                      "writes, so a transaction can use any keys;\n"

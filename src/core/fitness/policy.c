@@ -55,12 +55,10 @@ static const struct row ROWS[UNFIT_CAUSE_COUNT] = {
     [UNFIT_CRASHING] = {.copies = 0, .delay_ms = 5000, .doublings_max = 5, .memory_s = 30},
     [UNFIT_REBUILDING] = {.copies = 1, .needs = KEEPS_MINIMUM | SPARES_CACHES}};
 
-bool policy_shard_can_continue(enum unfit_cause cause, const struct keyspace *keyspace,
-                               node_set remaining)
+bool policy_shard_can_continue(enum unfit_cause cause, unsigned min_in_sync, node_set remaining)
 {
     unsigned copies = node_set_count(remaining);
-    bool breaks_minimum =
-        (ROWS[cause].needs & KEEPS_MINIMUM) != 0 && copies < keyspace->min_in_sync;
+    bool breaks_minimum = (ROWS[cause].needs & KEEPS_MINIMUM) != 0 && copies < min_in_sync;
     return copies >= ROWS[cause].copies && !breaks_minimum;
 }
 
@@ -96,7 +94,8 @@ static bool shard_can_spare(enum unfit_cause cause, const struct cluster_map *ma
     bool is_cache = eviction_takes_any_key(keyspace->options.eviction);
     if ((needs & SPARES_CACHES) != 0 && is_only_replica && is_cache)
         return true;
-    if (!policy_shard_can_continue(cause, keyspace, others))
+    if (!policy_shard_can_continue(cause, cluster_map_min_in_sync(map, keyspace, set->in_sync),
+                                   others))
         return false;
     if ((needs & KEEPS_LEARNERS) != 0 && node_set_has(set->joining, id))
         return false;
@@ -127,8 +126,8 @@ bool policy_lacks_replicas(const struct cluster_map *map)
 {
     for (unsigned i = 0; i < map->keyspace_count; i++)
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
-            if (node_set_count(map->keyspaces[i].sets[j].in_sync & cluster_map_live(map)) <
-                map->keyspaces[i].keyspace.min_in_sync)
+            if (!cluster_map_has_min_in_sync(map, &map->keyspaces[i].keyspace,
+                                             &map->keyspaces[i].sets[j]))
                 return true;
     return false;
 }

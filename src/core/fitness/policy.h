@@ -22,8 +22,7 @@ enum unfit_cause {
 };
 
 // Returns whether a shard can spare all its replicas but `remaining`, which are live and in sync.
-bool policy_shard_can_continue(enum unfit_cause cause, const struct keyspace *keyspace,
-                               node_set remaining);
+bool policy_shard_can_continue(enum unfit_cause cause, unsigned min_in_sync, node_set remaining);
 
 // Returns whether the cluster can spare the member.
 bool policy_can_spare(enum unfit_cause cause, const struct cluster_map *map, node_id id);

@@ -135,7 +135,8 @@ static bool leaves_primary_alone(const struct cluster_map *map, const struct key
     node_set others = cluster_map_live(map) & ~node_bit(id);
     bool is_last_follower = set->primary != NODE_NONE && node_set_has(set->in_sync, id) &&
                             (set->in_sync & others) == node_bit(set->primary);
-    return is_last_follower && keyspace->min_in_sync < 2 && (set->joining & others) != 0;
+    return is_last_follower && cluster_map_min_in_sync(map, keyspace, set->in_sync) < 2 &&
+           (set->joining & others) != 0;
 }
 
 // A primary that is the only copy cannot be replaced if it turns out to be at fault. Its learner is

@@ -4,6 +4,10 @@
 
 #include "model/cluster_map.h"
 
+// Applies an operator's setting to a keyspace of `map`. `auto` begins at two copies even while
+// replicas are down, and auto_minimum_update lowers it if the keyspace is not meant to have them.
+void auto_minimum_set(const struct cluster_map *map, struct keyspace *keyspace, uint8_t setting);
+
 // Returns whether any keyspace has changed. Keyspaces without replica sets are skipped.
 bool auto_minimum_update(struct cluster_map *map);
 

@@ -12,6 +12,7 @@
 #include "core/map/shard_epochs.h"
 #include "core/map/primary_handover.h"
 #include "core/map/suspects.h"
+#include "core/map/zones.h"
 #include "model/stamp.h"
 
 #include <stdlib.h>
@@ -43,7 +44,7 @@ static void create_keyspace(struct cluster_map *map, const struct change *change
                                                   .strategy = change->strategy,
                                                   .replication_factor = change->replication_factor,
                                                   .primaries = change->primaries}};
-    keyspace_set_minimum(&created->keyspace, change->min_in_sync);
+    auto_minimum_set(map, &created->keyspace, change->min_in_sync);
     memcpy(created->keyspace.name, change->name, sizeof created->keyspace.name);
     keyspace_options_set(&created->keyspace.options, &change->options, change->sets_options);
 }
@@ -187,7 +188,7 @@ static void set_options(struct cluster_map *map, const struct change *change,
     progress->changed = true;
     if (change->kind != CHANGE_STRATEGY) {
         if (change->min_in_sync > 0 && change->min_in_sync != keyspace_minimum_setting(keyspace))
-            keyspace_set_minimum(keyspace, change->min_in_sync);
+            auto_minimum_set(map, keyspace, change->min_in_sync);
         keyspace_options_set(&keyspace->options, &change->options, change->sets_options);
         progress->placed[index] |=
             (change->sets_options & (SETS_PREFERRED_NODE | SETS_PREFERRED_ZONE)) != 0;
@@ -392,6 +393,14 @@ static bool step_slots(const struct slots_step *step, struct map_keyspace *keysp
     return changed;
 }
 
+static bool starts_or_ends_repair(const struct cluster_map *base, const struct cluster_map *next,
+                                  const struct map_keyspace *keyspace)
+{
+    // A map that marks a node as down must not also wait for the drain of a shard that splits.
+    bool is_failover = (cluster_map_live(base) & cluster_map_in_state(next, NODE_DOWN)) != 0;
+    return !is_failover && next_targets_need_repair(next, keyspace);
+}
+
 bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
                       struct cluster_map *out)
 {
@@ -429,12 +438,14 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
         .not_intact = progress.not_intact,
         .compared = suspects_compared(base, wants, progress.suspects, progress.holders),
         .restarted = progress.restarted};
+    bool has_new_zones = zones_differ(base, out);
     for (unsigned i = 0; i < out->keyspace_count; i++) {
         if (out->keyspaces[i].keyspace.id >= base->next_keyspace_id) {
             fill_keyspace(out, &out->keyspaces[i]);
             continue;
         }
-        progress.placed[i] |= parts(&out->keyspaces[i].keyspace, wants);
+        progress.placed[i] |= parts(&out->keyspaces[i].keyspace, wants) || has_new_zones ||
+                              starts_or_ends_repair(base, out, &out->keyspaces[i]);
         progress.changed |=
             step_slots(&step, &out->keyspaces[i], progress.placed[i], progress.regrouped[i]);
         if (!out->keyspaces[i].keyspace.together && may_be_together(&out->keyspaces[i])) {

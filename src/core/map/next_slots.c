@@ -111,7 +111,8 @@ node_set next_slots_retained(const struct cluster_map *map, const struct keyspac
                              node_set in_sync)
 {
     node_set live = cluster_map_live(map);
-    if (node_set_count(in_sync & live) >= keyspace->min_in_sync || !RULE(KEEP_MINIMUM))
+    if (node_set_count(in_sync & live) >= cluster_map_min_in_sync(map, keyspace, in_sync) ||
+        !RULE(KEEP_MINIMUM))
         return 0;
     node_set retained = in_sync & ~live;
     for (unsigned i = 0; i < map->node_count; i++)
@@ -127,9 +128,11 @@ static void drop_full(const struct slots_step *step, uint32_t keyspace, node_set
     const struct space_shortages *shortages = &step->wants->shortages;
     node_set full = set->in_sync & live & shortages->full;
     node_set others = set->in_sync & live & ~full;
-    if (full != 0 && (full & step->spared) == 0 && (others & ~shortages->ample) == 0 &&
-        policy_shard_can_continue(
-            UNFIT_NO_SPACE, &cluster_map_keyspace(step->map, keyspace)->keyspace, others & stays))
+    if (full == 0 || (full & step->spared) != 0 || (others & ~shortages->ample) != 0)
+        return;
+    unsigned min_in_sync = cluster_map_min_in_sync(
+        step->map, &cluster_map_keyspace(step->map, keyspace)->keyspace, set->in_sync);
+    if (policy_shard_can_continue(UNFIT_NO_SPACE, min_in_sync, others & stays))
         set->in_sync &= ~full;
 }
 

@@ -1,6 +1,7 @@
 #include "core/map/next_targets.h"
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "core/map/placement.h"
 #include "core/map/primary_placement.h"
 
@@ -46,6 +47,49 @@ static node_set expected_back(const struct cluster_map *map, const struct keyspa
     return keyspace->strategy == STRATEGY_CONSISTENT ? nodes : 0;
 }
 
+// Returns the nodes that are down after a failure. One that has stopped in an orderly way is
+// probably restarting, and would be back before its data was copied.
+static node_set failed_nodes(const struct cluster_map *map)
+{
+    node_set nodes = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].state == NODE_DOWN && map->nodes[i].down_reason != DOWN_STOPPED)
+            nodes |= node_bit(map->nodes[i].id);
+    return nodes;
+}
+
+// Returns the nodes that are replaced in this keyspace before their repair delay has ended, because
+// a shard cannot accept writes without a stand-in (rule 27). They stay replaced while they are
+// down.
+static node_set urgently_replaced(const struct cluster_map *map,
+                                  const struct map_keyspace *keyspace)
+{
+    node_set settlers = cluster_map_settlers(map);
+    node_set down = cluster_map_in_state(map, NODE_DOWN) & settlers;
+    if (down == 0 || down == settlers || keyspace->keyspace.strategy != STRATEGY_CONSISTENT ||
+        keyspace->keyspace.together || !cluster_map_speaks(map, LEVEL_0_8) || !RULE(URGENT_REPAIR))
+        return 0;
+    node_set live = cluster_map_live(map);
+    node_set failed = failed_nodes(map);
+    node_set nodes = 0;
+    for (unsigned i = 0; i < keyspace->set_count; i++) {
+        const struct replica_set *set = &keyspace->sets[i];
+        bool can_be_copied = (set->in_sync & live) != 0 && (settlers & live & ~set->target) != 0;
+        nodes |= set->replaced;
+        if (can_be_copied && !cluster_map_has_min_in_sync(map, &keyspace->keyspace, set))
+            nodes |= set->target & failed;
+    }
+    return nodes & down;
+}
+
+bool next_targets_need_repair(const struct cluster_map *map, const struct map_keyspace *keyspace)
+{
+    node_set replaced = 0;
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        replaced |= keyspace->sets[i].replaced;
+    return (replaced & cluster_map_settlers(map)) != urgently_replaced(map, keyspace);
+}
+
 // If a replaced node has left for good, the stand-ins are the cheapest successors.
 static node_set previous_home(const struct replica_set *set, node_set nodes)
 {
@@ -84,6 +128,7 @@ static void place_homes(const struct cluster_map *map, struct map_keyspace *keys
 
 struct stand_in_search {
     struct zones zones; // of the nodes that can store slots now
+    node_set live;
     unsigned replicas;
     unsigned shard_slots;         // the usual size of a shard, rounded up
     unsigned load[NODES_MAX + 1]; // the slots that each node is to store
@@ -119,6 +164,7 @@ static void replace_in_shard(struct stand_in_search *search, struct replica_set 
 {
     const struct replica_set home = slots[first];
     node_set target = fill_up(search, home.target & search->zones.nodes, home.stand_ins);
+    target = fill_up(search, target, search->live);
     target = fill_up(search, target, search->zones.nodes);
     CHECK(node_set_count(target) == search->replicas);
     for (unsigned slot = first, left = search->shard_slots; slot < SLOTS && left > 0; slot++) {
@@ -138,7 +184,8 @@ static void replace_in_shard(struct stand_in_search *search, struct replica_set 
 static void place_stand_ins(const struct cluster_map *map, const struct keyspace *keyspace,
                             node_set available, node_set replaced, struct replica_set *slots)
 {
-    struct stand_in_search search = {.replicas = replicas_on(keyspace, available),
+    struct stand_in_search search = {.live = cluster_map_live(map),
+                                     .replicas = replicas_on(keyspace, available),
                                      .shard_slots =
                                          SLOTS / node_set_count(available | replaced) + 1};
     zones_init(&search.zones, map, available);
@@ -165,7 +212,9 @@ void next_targets_place(const struct cluster_map *map, struct map_keyspace *keys
         place_together(map, &keyspace->keyspace, available, slots);
         return;
     }
-    node_set replaced = expected_back(map, &keyspace->keyspace);
+    node_set urgent = urgently_replaced(map, keyspace);
+    node_set replaced = expected_back(map, &keyspace->keyspace) | urgent;
+    available &= ~urgent;
     place_homes(map, keyspace, available | replaced, regroups, slots);
     place_stand_ins(map, &keyspace->keyspace, available, replaced, slots);
 }

@@ -2,7 +2,8 @@
 //
 // The *home* of a slot is the set of nodes that placement.h assigns to it. In a sharded keyspace, a
 // node that has been down for longer than the repair delay keeps its home slots, and a *stand-in*
-// stores each of its shards meanwhile. The node thus gets back exactly the slots on its disk.
+// stores each of its shards meanwhile. The node thus gets back exactly the slots on its disk. A
+// keyspace does not wait for the delay if one of its shards has too few replicas for writes.
 #ifndef BRUSIO_CORE_MAP_NEXT_TARGETS_H
 #define BRUSIO_CORE_MAP_NEXT_TARGETS_H
 
@@ -12,5 +13,9 @@
 // `regroups` asks for few replica groups even if the slots are balanced.
 void next_targets_place(const struct cluster_map *map, struct map_keyspace *keyspace, bool regroups,
                         struct replica_set *slots);
+
+// Returns whether next_targets_place would replace a node before its repair delay has ended, or
+// would give such a node its slots back.
+bool next_targets_need_repair(const struct cluster_map *map, const struct map_keyspace *keyspace);
 
 #endif

@@ -22,7 +22,9 @@ void tolerance_of(const struct cluster_map *map, const struct map_keyspace *keys
         unsigned wanted = node_set_count(set->target);
         out->copies = copies < out->copies ? copies : out->copies;
         out->wanted = wanted < out->wanted ? wanted : out->wanted;
-        out->has_single_copy |= copies == 1 && out->needed <= 1 && map->node_count > 1;
+        out->has_single_copy |= copies == 1 &&
+                                cluster_map_has_min_in_sync(map, &keyspace->keyspace, set) &&
+                                map->node_count > 1;
         // A shard without a live replica can continue only from one of its in-sync replicas.
         if (copies == 0 && out->awaited == 0)
             out->awaited = set->in_sync;

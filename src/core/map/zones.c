@@ -2,11 +2,27 @@
 
 #include "base/check.h"
 
+// Returns the address without its port.
+static struct slice host_of(const struct map_node *node)
+{
+    const char *colon = strrchr(node->peer_address, ':');
+    return slice_of(node->peer_address, colon != NULL ? (size_t)(colon - node->peer_address) : 0);
+}
+
+static bool share_zone(const struct cluster_map *map, const struct map_node *a,
+                       const struct map_node *b)
+{
+    if (a->zone[0] != '\0' || b->zone[0] != '\0')
+        return strcmp(a->zone, b->zone) == 0;
+    return cluster_map_speaks(map, LEVEL_0_8) && host_of(a).length > 0 &&
+           slice_equal(host_of(a), host_of(b));
+}
+
 static node_set zone_of(const struct cluster_map *map, const struct map_node *node)
 {
     node_set zone = node_bit(node->id);
-    for (unsigned i = 0; node->zone[0] != '\0' && i < map->node_count; i++)
-        if (strcmp(map->nodes[i].zone, node->zone) == 0)
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (share_zone(map, node, &map->nodes[i]))
             zone |= node_bit(map->nodes[i].id);
     return zone;
 }
@@ -16,6 +32,18 @@ void zones_init(struct zones *zones, const struct cluster_map *map, node_set nod
     *zones = (struct zones){.nodes = nodes};
     for (unsigned i = 0; i < map->node_count; i++)
         zones->of[map->nodes[i].id] = zone_of(map, &map->nodes[i]) & nodes;
+}
+
+bool zones_differ(const struct cluster_map *a, const struct cluster_map *b)
+{
+    node_set common = cluster_map_members(a) & cluster_map_members(b);
+    for (node_id id = node_set_first(common); id != NODE_NONE; id = node_set_after(common, id)) {
+        node_set changed =
+            zone_of(a, cluster_map_node(a, id)) ^ zone_of(b, cluster_map_node(b, id));
+        if ((changed & common) != 0)
+            return true;
+    }
+    return false;
 }
 
 bool zones_are_used(const struct cluster_map *map)

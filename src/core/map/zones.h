@@ -1,4 +1,4 @@
-// Groups nodes by zone. A node without a zone counts as a zone of its own.
+// Groups nodes by zone. Nodes without a zone are grouped by the host of their peer address.
 #ifndef BRUSIO_CORE_MAP_ZONES_H
 #define BRUSIO_CORE_MAP_ZONES_H
 
@@ -13,7 +13,10 @@ struct zones {
 // Groups `nodes`, which must be members of `map`, by their zones.
 void zones_init(struct zones *zones, const struct cluster_map *map, node_set nodes);
 
-// Returns whether any member of `map` has a zone.
+// Returns whether the two maps group their common members differently.
+bool zones_differ(const struct cluster_map *a, const struct cluster_map *b);
+
+// Returns whether any member of `map` has a named zone.
 bool zones_are_used(const struct cluster_map *map);
 
 // Returns how many nodes the fullest zone contributes if `count` nodes are chosen as evenly as

@@ -362,7 +362,7 @@ static const struct command keyspaces[] = {
                "An optimistic keyspace takes the other options, which cannot be\n"
                "changed later. A family, such as 'lists', is a namespace of channels, such as\n"
                "'lists/home'. A channel is created on first use.",
-     .examples = "brusio keyspaces create orders --strategy consistent --min-in-sync 2\n"
+     .examples = "brusio keyspaces create orders --strategy consistent\n"
                  "brusio keyspaces create carts --mode optimistic --retention 30d",
      .options = OPTIONS_OF_CLIENT | BITS_STRONG | BITS_OPTIMISTIC,
      .words_min = 1,
@@ -372,7 +372,7 @@ static const struct command keyspaces[] = {
     {.name = "keyspaces change",
      .operands = "NAME",
      .summary = "change a strong keyspace's settings",
-     .examples = "brusio keyspaces change orders --min-in-sync 2\n"
+     .examples = "brusio keyspaces change orders --min-in-sync 3\n"
                  "brusio keyspaces change cache --size-limit 2GiB --eviction allkeys-lru",
      .options = OPTIONS_OF_CLIENT | BITS_STRONG,
      .words_min = 1,

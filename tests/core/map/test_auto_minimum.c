@@ -48,7 +48,7 @@ TEST_WITH(test_auto_minimum__failures_do_not_lower_it, begin, end)
     assert_int_equal(minimum(), 2);
 }
 
-TEST_WITH(test_auto_minimum__a_drill_a_removal_and_sharding_lower_it, begin, end)
+TEST_WITH(test_auto_minimum__needs_three_members_and_full_replication_before_0_8, begin, end)
 {
     map.nodes[2].state = NODE_FAILED;
     assert_int_equal(minimum(), 1);

@@ -25,7 +25,7 @@ static bool has_enough_replicas(const struct router *router, const struct reques
         return false;
     const struct replica_set *set = map_keyspace_slot(keyspace, request_slot(request));
     return (set->in_sync & ~cluster_map_live(map)) == 0 &&
-           node_set_count(set->in_sync) >= keyspace->keyspace.min_in_sync;
+           cluster_map_has_min_in_sync(map, &keyspace->keyspace, set);
 }
 
 static enum err age_error(const struct router *router, const struct relay *relay)

@@ -70,7 +70,8 @@ static bool pops_depend_on(const struct resp *resp, node_set stopping)
         for (unsigned j = 0; j < keyspace->set_count && redelivers(keyspace); j++) {
             node_set replicas = keyspace->sets[j].in_sync & live;
             if ((replicas & stopping) != 0 &&
-                node_set_count(replicas & staying) < keyspace->keyspace.min_in_sync)
+                node_set_count(replicas & staying) <
+                    cluster_map_min_in_sync(map, &keyspace->keyspace, keyspace->sets[j].in_sync))
                 return true;
         }
     }

@@ -196,7 +196,7 @@ static bool lacks_replicas(const struct cluster_map *map, node_set *learners)
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct map_keyspace *keyspace = &map->keyspaces[i];
         for (unsigned j = 0; j < keyspace->set_count; j++) {
-            if (node_set_count(keyspace->sets[j].in_sync & live) >= keyspace->keyspace.min_in_sync)
+            if (cluster_map_has_min_in_sync(map, &keyspace->keyspace, &keyspace->sets[j]))
                 continue;
             lacks = true;
             *learners |= keyspace->sets[j].joining & live;
