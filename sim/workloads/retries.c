@@ -84,7 +84,6 @@ static void on_reply(void *context, const struct reply *reply)
 
 static void on_transaction_reply(void *context, const struct reply *reply)
 {
-    const struct attempt *attempt = context;
     struct cursor in = cursor_of(reply->value);
     struct step_result result = {.existed = false};
     enum err error = reply->error;
