@@ -175,6 +175,14 @@ class ConnectionsTest(cluster.ClusterTest):
         self.assertEqual([monitor.read().split(b"] ")[1] for _ in range(3)],
                          [b'"HELLO" "3"' + b' "(redacted)"' * 3, rb'"SET" "k" "a\"\r\n\xff"', b'"GET" "k"'])
 
+    def test_monitor_and_the_slow_log_hide_passwords_in_settings(self):
+        admin = self.connect(1, "CONFIG SET slowlog-log-slower-than 0")
+        self.addCleanup(run, admin, "CONFIG SET slowlog-log-slower-than 10000")
+        monitor = self.connect(1, "MONITOR")
+        run(admin, "CONFIG SET maxclients 10000 masterauth hunter2")
+        self.assertIn(b'"10000" "masterauth" "(redacted)"', monitor.read())
+        self.assertEqual(run(admin, "SLOWLOG GET 1")[1][4][-3:], [b"$10000", b"$masterauth", b"$(redacted)"])
+
     def test_a_monitor_does_not_see_the_command_that_ends_it(self):
         monitor = self.connect(1, "MONITOR")
         self.assertEqual(run(monitor, "RESET"), b"+RESET")

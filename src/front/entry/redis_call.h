@@ -12,7 +12,7 @@ struct redis_call {
     union ip_address address; // of the HTTP client
     uint32_t database;
     enum survey_topic survey; // runs instead of `commands`, unless it is SURVEY_NONE
-    bool is_unrecorded;       // the slow log and the statistics of commands omit the call
+    bool is_unrecorded;       // the statistics omit the call, and the slow log its reads
     struct buf commands;      // RESP arrays or inline commands
     size_t count;             // of the commands; set when the call starts
     // One reply for each command. There are fewer if the buffer has overflowed, or if the server

@@ -2,6 +2,7 @@
 
 #include "front/resp/connection/client_push.h"
 #include "front/resp/connection/client_socket.h"
+#include "front/resp/stats/secrets.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,22 +25,9 @@ static void append_quoted(struct buf *out, struct slice text)
     buf_append_u8(out, '"');
 }
 
-// Returns the number of arguments that cannot contain a token. Only logins carry tokens, and of
-// their arguments only HELLO's protocol version is shown.
-static size_t count_public(const struct client *client, const struct command *command)
-{
-    if ((command->flags & NO_AUTH) == 0)
-        return client_argument_count(client);
-    return client_argument_count(client) > 1 && client_argument_is(client, 0, "hello") &&
-                   client_argument(client, 1).length == 1
-               ? 2
-               : 1;
-}
-
-static void append_line(struct buf *out, const struct client *client, const struct command *command)
+static void append_line(struct buf *out, const struct client *client)
 {
     uint64_t now_ms = resp_utc_ms(client->resp);
-    size_t public_count = count_public(client, command);
     char address[CLIENT_ADDRESS_BYTES];
     client_address(client, true, address);
     if (client->is_unix)
@@ -47,8 +35,7 @@ static void append_line(struct buf *out, const struct client *client, const stru
     buf_append_format(out, "+%" PRIu64 ".%03" PRIu64 "000 [%" PRIu32 " %s]", now_ms / 1000,
                       now_ms % 1000, client->database, address);
     for (size_t i = 0; i < client_argument_count(client); i++)
-        append_quoted(out,
-                      i < public_count ? client_argument(client, i) : slice_of_text("(redacted)"));
+        append_quoted(out, secrets_redact(client->arguments, i));
     buf_append_format(out, "\r\n");
 }
 
@@ -70,7 +57,7 @@ void monitor_report(const struct client *client, const struct command *command)
     if (list_empty(monitors))
         return;
     buf_init(&line, CLIENT_NEWS_BYTES_MAX);
-    append_line(&line, client, command);
+    append_line(&line, client);
     struct push *push = clients_new_push(client->resp, buf_slice(&line));
     for (struct list *at = monitors->next; at != monitors; at = at->next) {
         struct client *monitor = LIST_ITEM(at, struct client, monitor_link);

@@ -4,6 +4,7 @@
 #include "base/integer.h"
 #include "core/command/help.h"
 #include "front/resp/connection/client_socket.h"
+#include "front/resp/stats/secrets.h"
 
 #include <stdlib.h>
 
@@ -42,7 +43,7 @@ static void write_arguments(struct writer *out, struct arguments arguments)
     buf_init(&text, 2 * (size_t)ARGUMENT_BYTES_MAX);
     writer_array(out, count);
     for (size_t i = 0; i < count; i++) {
-        struct slice argument = arguments.items[i];
+        struct slice argument = secrets_redact(arguments, i);
         buf_clear(&text);
         if (i == count - 1 && count < arguments.count) {
             buf_append_format(&text, "... (%zu more arguments)", arguments.count - i);
@@ -59,8 +60,6 @@ static void write_arguments(struct writer *out, struct arguments arguments)
 
 void slowlog_add(struct client *client, struct arguments arguments, uint64_t duration_us)
 {
-    if (client->is_unrecorded)
-        return;
     struct slowlog *slowlog = client->resp->slowlog;
     struct entry *entry = memory_zeroed(1, sizeof *entry);
     struct writer *out = &entry->reply;

@@ -26,7 +26,7 @@ static inline bool slowlog_is_slow(const struct slowlog *slowlog, uint64_t durat
            slowlog->settings->slowlog_length > 0;
 }
 
-// Records a command, unless the client is unrecorded. Long arguments are truncated as in Redis.
+// Records a command, without its passwords. Long arguments are truncated as in Redis.
 void slowlog_add(struct client *client, struct arguments arguments, uint64_t duration_us);
 
 // Writes an array of at most `count` entries, as SLOWLOG GET does.

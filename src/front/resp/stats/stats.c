@@ -147,6 +147,13 @@ void stats_count_reply(struct client *client, struct slice reply)
         count_lookups(stats, reply);
 }
 
+bool stats_is_slow(const struct client *client, enum operation_class operation_class,
+                   uint64_t duration_us)
+{
+    return slowlog_is_slow(client->resp->slowlog, duration_us) &&
+           (!client->is_unrecorded || operation_class == CLASS_WRITE);
+}
+
 void stats_end(struct client *client)
 {
     struct command_stats *stats = client->meter->current;
@@ -154,17 +161,17 @@ void stats_end(struct client *client)
         return;
     uint64_t duration_us = stats_lap(client);
     client->meter->current = NULL;
+    // Keep commands such as AUTH and HELLO, which are allowed before authentication, out of the
+    // slow log, because their arguments may contain a token.
+    if (stats_is_slow(client, class_of(client->meter->flags), duration_us) &&
+        (stats->command->flags & NO_AUTH) == 0)
+        slowlog_add(client, client->reader.arguments, duration_us);
     if (client->is_unrecorded)
         return;
     add_duration(stats, duration_us);
     if (!client_queues(client)) // a transaction counts once, with its EXEC
         host_count_operation(client->resp->host, class_of(client->meter->flags),
                              client->meter->has_failed, duration_us);
-    // Keep commands such as AUTH and HELLO, which are allowed before authentication, out of the
-    // slow log, because their arguments may contain a token.
-    if (slowlog_is_slow(client->resp->slowlog, duration_us) &&
-        (stats->command->flags & NO_AUTH) == 0)
-        slowlog_add(client, client->reader.arguments, duration_us);
 }
 
 struct batched_call stats_add_to_batch(struct client *client)

@@ -85,6 +85,10 @@ void stats_count_reply(struct client *client, struct slice reply);
 // Records the duration of the client's current command, if one is being measured outside a batch.
 void stats_end(struct client *client);
 
+// Returns whether a command belongs in the slow log. An unrecorded client's writes do.
+bool stats_is_slow(const struct client *client, enum operation_class operation_class,
+                   uint64_t duration_us);
+
 // Notes that the current command has joined the client's batch of pipelined commands. Pass the
 // result to stats_end_in_batch when the command is answered.
 struct batched_call stats_add_to_batch(struct client *client);
