@@ -24,7 +24,6 @@ enum {
     DEVICE_INTERVALS = DEVICE_ORIGINS + DEVICE_UNCONFIRMED_MAX,
     KEYSPACE_INTERVALS = DEVICE_KEYSPACE_ORIGINS_MAX + DEVICE_INTERVALS,
     USAGE_US = 10 * 1000 * 1000,
-    HEADER_BYTES = 200, // approximate size of a signed operation without value and causal context
     INTERVAL_BYTES_MAX = 22, // encoded size of a sequence number range, including a writer ID
 };
 
@@ -59,7 +58,8 @@ struct guest_limits guest_limits_default(void)
 
 static uint64_t size_of(const struct operation *operation)
 {
-    return HEADER_BYTES + operation->context.count * sizeof(struct dot) + operation->value.length;
+    return GUEST_HEADER_BYTES + operation->context.count * sizeof(struct dot) +
+           operation->value.length;
 }
 
 static bool count_operation(void *context, const struct operation *operation,

@@ -13,6 +13,8 @@
 // range of sequence numbers in a version vector.
 #define GUEST_SEQUENCE_MAX UINT32_MAX
 #define GUEST_USAGES_MAX 1024u
+// The approximate size of a signed operation without its value and causal context.
+#define GUEST_HEADER_BYTES 200u
 
 struct guest_limits {
     // Limits on the number and total size of one person's stored operations. Deletes may use twice

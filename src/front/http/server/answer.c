@@ -7,6 +7,7 @@
 #include "front/http/server/node_json.h"
 #include "host/lack.h"
 #include "host/problems.h"
+#include "front/http/server/personal_quota.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
 
@@ -365,6 +366,8 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
         exchange_fail(exchange, outcome.status, name_of(error),
                       "this node is a guest, and the request needs a cluster member: ask an "
                       "administrator of the cluster");
+    else if (error == ERR_FULL && exchange->is_over_quota)
+        personal_quota_fail(exchange);
     else if (error == ERR_FULL)
         fail_full(exchange, &outcome);
     else

@@ -7,6 +7,7 @@
 #include "front/http/server/forwarded.h"
 #include "front/http/server/intake.h"
 #include "front/http/server/personal.h"
+#include "front/http/server/personal_quota.h"
 #include "front/http/server/stream.h"
 #include "json/members.h"
 
@@ -333,6 +334,12 @@ static void refuse(struct exchange *exchange)
     on_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
 }
 
+static void refuse_over_quota(struct exchange *exchange)
+{
+    exchange->is_over_quota = true;
+    on_reply(exchange, &(struct reply){.error = ERR_FULL});
+}
+
 bool exchange_is_outdated(const struct exchange *exchange)
 {
     return exchange->caller->is_outdated ||
@@ -383,6 +390,8 @@ void exchange_ask(struct exchange *exchange, const struct request *request,
         refuse(exchange);
     else if (exchange_is_outdated(exchange) && exchange->stream == NULL)
         on_reply(exchange, &(struct reply){.error = ERR_RETRY});
+    else if (exchange->access.is_personal && !personal_quota_charge(exchange, allowed))
+        refuse_over_quota(exchange);
     else
         submit(exchange, allowed);
     exchange->asking = within;

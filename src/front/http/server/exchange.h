@@ -116,6 +116,7 @@ struct exchange {
 
     exchange_respond *respond;
     uint32_t asked_keyspace; // of the last request
+    bool is_over_quota;      // personal_quota_charge has refused a write
     unsigned asked;          // replies that the host or the worker owes
     uint64_t number;         // unique in this process
     uint16_t read_count;     // the reads that it has submitted; wraps around in a stream

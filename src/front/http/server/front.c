@@ -15,6 +15,7 @@ void front_init(struct front *front, struct host *host, struct clock clock)
     list_init(&front->orphans);
     list_init(&front->turns);
     list_init(&front->pollers);
+    table_init(&front->quota_accounts);
     stream_init_all(front);
 }
 
@@ -25,6 +26,12 @@ void front_release(struct front *front)
         LIST_ITEM(node, struct exchange, waiting)->front = NULL;
     while (front->spare_count > 0)
         free(front->spares[--front->spare_count]);
+    for (struct table_node *account = table_first(&front->quota_accounts), *next; account != NULL;
+         account = next) {
+        next = table_next(&front->quota_accounts, account);
+        free(account);
+    }
+    table_release(&front->quota_accounts);
     event_buffer_release(&front->event_buffer);
     if (front->report != NULL)
         front->reporter->end(front->report);
