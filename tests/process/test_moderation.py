@@ -70,6 +70,17 @@ class Moderation(people.PeopleTest):
         ask(self.at_node(moderator, 2, "hiding"), "DELETE", path)
         self.await_everywhere("hiding", "fine", "spam")
 
+    def test_only_an_administrator_reads_the_stored_values_of_a_channel(self) -> None:
+        owner = self.cluster.client(1)
+        people.write(owner, "raw", "may be hidden")
+        token = ask(owner, "POST", "/v1/tokens", {"name": "raw", "role": "write"}, 201)["token"]
+        for path in ("kv/{}", "kv/{}/key", "values/{}", "changes/{}", "watch/{}", "keyspaces/{}/bundle"):
+            refusal = ask(self.client_of(token), "GET", "/v1/" + path.format("annotations%2Fraw"), status=403)
+            self.assertIn("hidden notes", refusal["message"])
+        ask(self.client_of(token), "POST", "/v1/values/annotations%2Fraw", status=403)
+        self.expect(owner.ask("GET", "/v1/kv/annotations%2Fraw"), 200)
+        self.assertEqual(list(people.notes(self.client_of(token), "raw")), ["may be hidden"])
+
     def test_a_ban_hides_an_author_and_ends_their_access_in_one_channel(self) -> None:
         owner, roaming = self.cluster.client(1), self.cluster.client(ROAMING)
         troll_id, troll = self.add_person("Troll", "banning")

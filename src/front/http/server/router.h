@@ -41,8 +41,9 @@ struct route {
     // Of a token that counts for some keys only: all of this keyspace, or NULL for whatever the
     // handler asks the host for.
     const char *keyspace;
-    bool personal;  // accepts personal tokens; all other routes refuse them
-    bool tells_all; // it shows something of all keyspaces: no such token will do
+    bool personal;     // accepts personal tokens; all other routes refuse them
+    bool omits_values; // it reads a keyspace or channel, but none of its values
+    bool tells_all;    // it shows something of all keyspaces: no such token will do
     // Who finds it; for all others there is no such path. NULL: everybody.
     bool (*is_for)(const struct exchange *exchange);
     bool untagged;   // nothing there has an entity tag: changes under a condition are refused

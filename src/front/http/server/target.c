@@ -8,6 +8,7 @@
 #include "core/optimistic/gossip.h"
 #include "front/http/server/current_map.h"
 #include "front/http/server/entity_tag.h"
+#include "front/http/server/router.h"
 
 enum { LIMIT_DEFAULT = 100 };
 
@@ -97,9 +98,25 @@ bool target_named(struct exchange *exchange, struct slice text, struct named *ou
            find_named(exchange, map, slice_of(bytes, error == ERR_OK ? length : 0), out);
 }
 
+// Only the routes of annotations filter out hidden notes, and a bundle cannot omit any.
+static bool admits_raw_read(struct exchange *exchange, const struct named *named)
+{
+    const struct route *route = exchange->route;
+    bool reads = exchange->method == METHOD_GET || exchange->method == METHOD_HEAD ||
+                 route->changer == ROLE_READ;
+    if (named->channel.length == 0 || strcmp(named->optimistic->name, KEYSPACE_ANNOTATIONS) != 0 ||
+        !reads || route->omits_values || exchange->access.permit.role == ROLE_ADMIN)
+        return true;
+    exchange_fail(exchange, 403, "forbidden",
+                  "the stored values of \"%s\" include hidden notes, so they require a token with "
+                  "the role admin: use `brusio annotate export` or /v1/annotations",
+                  exchange->keyspace_path);
+    return false;
+}
+
 bool target_holder(struct exchange *exchange, struct slice text, struct named *out)
 {
-    if (!target_named(exchange, text, out))
+    if (!target_named(exchange, text, out) || !admits_raw_read(exchange, out))
         return false;
     if (out->optimistic == NULL || !out->optimistic->is_family || out->channel.length > 0)
         return true;
