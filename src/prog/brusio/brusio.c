@@ -7,6 +7,7 @@
 #include "app/annotations/cli/annotate_commands.h"
 #include "base/check.h"
 #include "cli/container/entrypoint.h"
+#include "cli/util/secret_arguments.h"
 #include "prog/brusio/command_table.h"
 #include "prog/brusio/help.h"
 #include "prog/offline/offline_voter.h"
@@ -98,14 +99,16 @@ int main(int argc, char **argv)
     // Only the container image runs this, with arguments that are not options of this program.
     if (argc >= 4 && strcmp(argv[1], "container-entrypoint") == 0)
         return entrypoint_run((size_t)argc - 2, argv + 2, offline_voter_lacks_cluster);
+    char **arguments = secret_arguments_hide((size_t)argc, argv);
     struct session *session = memory_zeroed(1, sizeof *session);
     struct errmsg detail = {0};
     enum err e = options_parse(&session->options, &annotate_options, argc > 0 ? argc - 1 : 0,
-                               argv + 1, &detail);
+                               arguments + 1, &detail);
     output_init(&session->output, options_have(&session->options, OPTION_JSON));
     session->signed_family = &annotate_backup;
     enum exit_code code = e == ERR_OK ? run(session) : session_usage(session, "%s", detail.text);
     session_release(session);
     free(session);
+    free(arguments);
     return (int)code;
 }
