@@ -66,7 +66,8 @@ backup:
 
 # A PodMonitor and a PrometheusRule, which need the Prometheus Operator.
 monitoring:
-  # An existing Secret whose entry `token` has the role `read`, which enables both.
+  # An existing Secret, which enables both. Its entry `token` should read no key, like one from
+  # `brusio tokens create prometheus --prefix no-keys:`.
   secretName: ""
   # The labels by which your Prometheus selects them.
   labels: {}

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import pathlib
 import signal
 import socket
+import subprocess
 import unittest
 
 import redis  # type: ignore[import]
@@ -136,6 +138,43 @@ class AccessTest(cluster.ClusterTest):
             self.assertEqual([client["user"] for client in scoped.client_list()], [name])
         self.assertEqual(len(root.client_list()), 3)
         self.assertEqual(self.redis(self.create_token("all", keyspaces=["default"])).info()["db0"]["keys"], 2)
+
+    def test_wrong_bearer_tokens_throttle_all_but_generated_tokens(self) -> None:
+        def status(token: str) -> int:
+            return self.http(token).ask("GET", "/nodes").status
+
+        named = self.create_token("named")
+        for number in range(20):
+            self.assertEqual([status("misconfigured"), status(f"brusio_{number:040}")], [401, 401])
+        self.assertEqual(status(self.nodes.token), 200)
+        guesses = (f"guess-{number}" for number in range(1000))
+        cluster.wait_for("the root token is throttled like a guess",
+                         lambda: {status(next(guesses)) for _ in range(20)} == {429} == {status(self.nodes.token)})
+        self.assertEqual(status(named), 200)
+        cluster.wait_for("the root token is accepted again", lambda: status(self.nodes.token) == 200)
+
+    def test_the_token_for_prometheus_reads_metrics_but_no_key(self) -> None:
+        self.expect(self.root.put("cart", b"private"), 201)
+        fields = {"name": "prometheus", "role": "read", "prefix": "no-keys:"}
+        scraper = self.http(self.expect(self.root.post("/v1/tokens", fields), 201).json()["token"])
+        self.expect_error(scraper.get("cart"), 403)
+        names = [{line.split(b" ")[0] for line in self.expect(client.ask("GET", "/metrics"), 200).body.splitlines()}
+                 for client in (self.root, scraper)]
+        self.assertLessEqual(names[0], names[1])
+
+    def test_the_process_list_shows_no_secret_of_a_command(self) -> None:
+        stalled = socket.create_server(("127.0.0.1", 0))
+        self.addCleanup(stalled.close)
+        stalled.settimeout(cluster.ANSWER_SECONDS)
+        url = f"redis://:hunter2@127.0.0.1:{stalled.getsockname()[1]}"
+        for option in ["--token", self.nodes.token], ["--token=" + self.nodes.token]:
+            with subprocess.Popen([cluster.BRUSIO, "import", url, *option, "--endpoint",
+                                   f"http://127.0.0.1:{self.nodes.http_port(1)}"], stderr=subprocess.DEVNULL) as child:
+                with stalled.accept()[0]:
+                    shown = pathlib.Path(f"/proc/{child.pid}/cmdline").read_text(encoding="utf-8")
+                    child.kill()
+            self.assertIn("import", shown)
+            self.assertNotRegex(shown, f"hunter2|{self.nodes.token}")
 
     def test_channels_are_hidden_from_a_token_without_their_keyspace(self) -> None:
         note = {"channel": "private-plans", "link": "https://example.org/", "text": "t"}

@@ -39,6 +39,8 @@ void login_limiter_add(struct login_limiter *login_limiter, const struct sockadd
 {
     uint64_t *expiry_us = &login_limiter->expiry_us[bucket_of(login_limiter, address)];
     *expiry_us = (*expiry_us > now_us ? *expiry_us : now_us) + LOGIN_INTERVAL_US;
+    if (*expiry_us > login_limiter->latest_expiry_us)
+        login_limiter->latest_expiry_us = *expiry_us;
 }
 
 void login_limiter_add_distinct(struct login_limiter *login_limiter, const struct sockaddr *address,

@@ -21,7 +21,15 @@ struct login_limiter {
     // For each bucket of client addresses: the time at which its failed logins will have expired.
     uint64_t expiry_us[LOGIN_LIMITER_BUCKETS];
     uint64_t last[LOGIN_LIMITER_BUCKETS]; // per bucket: hash of the last wrong token
+    uint64_t latest_expiry_us;            // of all buckets
 };
+
+// Returns false if no address has a recent failure, so that the caller need not find out its own.
+static inline bool login_limiter_may_throttle(const struct login_limiter *login_limiter,
+                                              uint64_t now_us)
+{
+    return login_limiter->latest_expiry_us > now_us;
+}
 
 // Returns the microseconds until the address may try to log in again, or 0 if it may try now.
 uint64_t login_limiter_wait_us(const struct login_limiter *login_limiter,

@@ -4,6 +4,7 @@
 #include "front/http/server/browser_session.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
+#include "front/http/server/login.h"
 #include "front/http/server/personal.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
@@ -53,11 +54,8 @@ void handle_session(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
-static void reject_token(struct exchange *exchange, const struct sockaddr *address,
-                         struct slice token)
+static void reject_token(struct exchange *exchange, struct slice token)
 {
-    struct front *front = exchange->front;
-    login_limiter_add(&front->login_limiter, address, front_now_us(front));
     exchange_log_refusal(exchange, NULL, "sign-in with a wrong token");
     exchange_fail(exchange, 401, "unauthorized", "%s",
                   personal_looks_like_token(token)
@@ -81,25 +79,17 @@ static bool take_token(struct exchange *exchange, struct slice *out, json_t **fi
     return false;
 }
 
-// A valid named token bypasses the limit on failed logins, because named tokens are too random to
-// guess.
 static void sign_in(struct exchange *exchange, const struct cluster_map *map, struct slice token)
 {
-    struct front *front = exchange->front;
-    union ip_address client = exchange_address(exchange);
-    const struct sockaddr *address = &client.any;
-    uint64_t wait_us = login_limiter_wait_us(&front->login_limiter, address, front_now_us(front));
     struct access access;
-    enum err error = personal_find_token(front, token, &access);
-    if (wait_us > 0 && (error != ERR_OK || access.permit.name[0] == '\0')) {
-        exchange_fail(exchange, 429, "slow_down",
-                      "too many failed sign-in attempts from this address; retry in a few seconds");
-        exchange->answer.retry_after_s = (unsigned)(wait_us / 1000000 + 1);
+    enum err error = login_check(exchange, token, &access);
+    if (error == ERR_BUSY) {
+        login_fail_throttled(exchange);
     } else if (error == ERR_OK) {
         exchange_empty(exchange, 204);
         (void)browser_session_begin(exchange, map, &access);
     } else {
-        reject_token(exchange, address, token);
+        reject_token(exchange, token);
     }
 }
 

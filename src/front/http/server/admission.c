@@ -2,6 +2,7 @@
 
 #include "front/http/server/bearer.h"
 #include "front/http/server/browser_session.h"
+#include "front/http/server/login.h"
 #include "front/http/server/personal.h"
 #include "front/http/server/router.h"
 
@@ -31,9 +32,8 @@ static void refuse_unauthenticated(struct exchange *exchange, struct slice token
 // neither is valid. A write that uses a cookie must also come from this server's own web page.
 static bool authenticate(struct exchange *exchange)
 {
-    struct front *front = exchange->front;
     struct slice token = bearer_token(exchange_header(exchange, "Authorization"));
-    enum err error = personal_find_token(front, token, &exchange->access);
+    enum err error = login_check(exchange, token, &exchange->access);
     if (error == ERR_OK)
         return true;
     enum err session = browser_session_check(exchange, &exchange->access);
@@ -44,6 +44,8 @@ static bool authenticate(struct exchange *exchange)
         exchange_fail(exchange, 403, "not_from_page",
                       "a write that is authenticated by a session cookie requires the header "
                       "X-Brusio-Page: 1, which only this cluster's web page can send");
+    else if (error == ERR_BUSY)
+        login_fail_throttled(exchange);
     else if (error == ERR_UNAVAILABLE || session == ERR_UNAVAILABLE)
         exchange_fail(exchange, 503, "unavailable", "this node is starting: retry in a moment");
     else

@@ -177,14 +177,21 @@ bool browser_session_is_of_page(const struct exchange *exchange)
     return slice_equal(exchange_header(exchange, "X-Brusio-Page"), slice_of_text("1"));
 }
 
+// These headers count from any address, because a false one harms only the client that sends it.
+static bool is_reached_over_https(const struct exchange *exchange)
+{
+    return exchange->front->is_secret ||
+           text_begins(exchange_header(exchange, "Origin"), "https://") ||
+           forwarded_is_https(exchange_header(exchange, "X-Forwarded-Proto"));
+}
+
 static void set_cookie(struct exchange *exchange, const struct cluster_map *map, const char *value,
                        uint64_t seconds)
 {
     char name[NAME_BYTES];
     find_name(exchange, map, name);
     struct slice path = forwarded_prefix(exchange_proxy_header(exchange, "X-Forwarded-Prefix"));
-    bool is_secure = exchange->front->is_secret ||
-                     forwarded_is_https(exchange_proxy_header(exchange, "X-Forwarded-Proto"));
+    bool is_secure = is_reached_over_https(exchange);
     snprintf(exchange->answer.cookie, sizeof exchange->answer.cookie,
              "%s=%s; Path=%.*s; Max-Age=%" PRIu64 "; HttpOnly; SameSite=Strict%s", name, value,
              (int)path.length, (const char *)path.bytes, seconds, is_secure ? "; Secure" : "");

@@ -16,8 +16,9 @@
 // form also the named token's name and hash. A person's HMAC is instead keyed with that hash, and
 // omits the cluster id.
 //
-// The cookie is Secure if the node or a trusted proxy terminates TLS. Its path is the sub-path that
-// a trusted proxy reports, so that other applications on the same host do not receive it.
+// The cookie is Secure if the browser uses HTTPS, to the node or to a proxy. Its path is the
+// sub-path that a trusted proxy reports, so that other applications on the same host do not receive
+// it.
 //
 // SameSite does not block other servers on the same host. To prevent CSRF, a write that uses the
 // cookie must also send the header X-Brusio-Page.

@@ -1,4 +1,5 @@
 // Signing a browser in, and what its cookie may do.
+#include "front/entry/login_limiter.h"
 #include "http_testbed.h"
 #include "testing.h"
 
@@ -37,6 +38,16 @@ static void sign_in(struct testbed *t, char line[COOKIE_BYTES])
     take_cookie(t, line);
 }
 
+static void use_up_guesses(struct testbed *t)
+{
+    for (unsigned i = 0; i < LOGIN_BURST; i++) {
+        char body[32];
+        snprintf(body, sizeof body, "{\"token\":\"guess %u\"}", i);
+        ask(t, "POST /v1/session", "", body);
+        testbed_expect_error(t, 401, "unauthorized");
+    }
+}
+
 TEST_WITH(test_browser_session__stands_for_the_token, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
@@ -67,8 +78,7 @@ TEST_WITH(test_browser_session__is_that_of_a_named_token, testbed_setup, testbed
     char from_page[COOKIE_BYTES + 32];
     map->permits[map->permit_count++] = (struct permit){
         .name = "ann.b", .role = ROLE_READ, .sum = sha256_of(slice_of_text("hers"))};
-    for (int i = 0; i < 10; i++)
-        ask(t, "POST /v1/session", "", "{\"token\":\"wrong\"}");
+    use_up_guesses(t);
     // Nobody guesses it: it need not wait.
     assert_int_equal(ask(t, "POST /v1/session", "", "{\"token\":\"hers\"}"), 204);
     take_cookie(t, cookie);
@@ -160,15 +170,11 @@ TEST_WITH(test_browser_session__waits_for_a_node_that_begins, testbed_setup, tes
 TEST_WITH(test_browser_session__slows_guesses_down, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
-    for (int i = 0; i < 10; i++) {
-        ask(t, "POST /v1/session", "", "{\"token\":\"sesamo\"}");
-        testbed_expect_error(t, 401, "unauthorized");
-    }
+    use_up_guesses(t);
     ask(t, "POST /v1/session", "", good);
     testbed_expect_error(t, 429, "slow_down");
     assert_true(testbed_has_header(t, "Retry-After: 2") || testbed_has_header(t, "Retry-After: 3"));
-    // Programs that have the token go on.
-    assert_int_equal(testbed_ask(t, "GET /nodes", "", NULL), 200);
+    assert_int_equal(testbed_ask(t, "GET /nodes", "", NULL), 429);
     t->host.now_us += 2000000;
     assert_int_equal(ask(t, "POST /v1/session", "", good), 204);
 }

@@ -90,9 +90,11 @@ static void exhaust_login_attempts(struct testbed *t, const char *client)
 {
     for (unsigned i = 0; i < LOGIN_BURST; i++) {
         char headers[128];
+        char body[32];
+        snprintf(body, sizeof body, "{\"token\":\"guess %u\"}", i);
         snprintf(headers, sizeof headers,
                  "X-Forwarded-For: 198.51.100.%u\r\nx-forwarded-for: %s\r\n", i, client);
-        assert_int_equal(testbed_ask(t, "POST /v1/session", headers, "{\"token\":\"x\"}"), 401);
+        assert_int_equal(testbed_ask(t, "POST /v1/session", headers, body), 401);
     }
 }
 
@@ -120,13 +122,23 @@ TEST_WITH(test_forwarded__cookie_follows_scheme_and_prefix, testbed_setup, testb
     assert_null(strstr(t->head, "; Secure"));
 }
 
+TEST_WITH(test_forwarded__cookie_is_secure_behind_any_proxy, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    assert_int_equal(sign_in(t, "X-Forwarded-Proto: https\r\n"), 204);
+    assert_non_null(strstr(t->head, "; Secure"));
+    assert_int_equal(sign_in(t, "Origin: https://example.org\r\n"), 204);
+    assert_non_null(strstr(t->head, "; Secure"));
+    assert_int_equal(sign_in(t, "Origin: http://example.org\r\n"), 204);
+    assert_null(strstr(t->head, "; Secure"));
+}
+
 TEST_WITH(test_forwarded__is_ignored_from_other_peers, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     trust(t, "127.0.0.2");
     assert_int_equal(sign_in(t, TLS_AND_PREFIX), 204);
     assert_non_null(strstr(t->head, "; Path=/;"));
-    assert_null(strstr(t->head, "; Secure"));
     exhaust_login_attempts(t, "192.0.2.1");
     assert_int_equal(sign_in(t, "X-Forwarded-For: 192.0.2.2\r\n"), 429);
 }
