@@ -1,7 +1,7 @@
 #include "app/annotations/http/channel_maker.h"
 
 #include "app/annotations/http/annotation_target.h"
-#include "app/annotations/http/registry_call.h"
+#include "front/http/server/registry_call.h"
 
 static void make_next(struct exchange *exchange);
 

@@ -4,7 +4,7 @@
 #include "app/annotations/http/annotation_target.h"
 #include "app/annotations/http/channel_maker.h"
 #include "app/annotations/http/person_json.h"
-#include "app/annotations/http/registry_call.h"
+#include "front/http/server/registry_call.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mac.h"

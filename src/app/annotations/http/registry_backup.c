@@ -2,7 +2,7 @@
 // (registry/transfer.h).
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_target.h"
-#include "app/annotations/http/registry_call.h"
+#include "front/http/server/registry_call.h"
 #include "base/base64.h"
 #include "base/check.h"
 #include "core/gossip/history.h"

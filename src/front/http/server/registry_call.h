@@ -3,8 +3,8 @@
 // Each function calls `then` after the operation has succeeded, and sends the error response
 // otherwise. The operation's argument must be stored in `exchange->work`, which outlives the
 // operation.
-#ifndef BRUSIO_APP_ANNOTATIONS_HTTP_REGISTRY_CALL_H
-#define BRUSIO_APP_ANNOTATIONS_HTTP_REGISTRY_CALL_H
+#ifndef BRUSIO_FRONT_HTTP_SERVER_REGISTRY_CALL_H
+#define BRUSIO_FRONT_HTTP_SERVER_REGISTRY_CALL_H
 
 #include "front/http/server/exchange.h"
 #include "registry/registry.h"

@@ -1,4 +1,4 @@
-#include "app/annotations/http/registry_call.h"
+#include "front/http/server/registry_call.h"
 
 #include "base/base64.h"
 #include "base/check.h"
@@ -7,14 +7,14 @@
 
 enum { CURSOR_BYTES_MAX = 1 + 2 + ENTRY_KEY_BYTES_MAX };
 
-struct outcome {
+struct registry_outcome {
     enum err error;
     const struct errmsg *detail;
 };
 
-static void resume(struct exchange *exchange, void *context)
+static void resume_after_registry(struct exchange *exchange, void *context)
 {
-    const struct outcome *outcome = context;
+    const struct registry_outcome *outcome = context;
     const char *text = outcome->detail->text;
     switch (outcome->error) {
     case ERR_OK:
@@ -45,7 +45,7 @@ static void resume(struct exchange *exchange, void *context)
 
 static void on_done(void *context, enum err error, const struct errmsg *detail)
 {
-    exchange_go_on(context, resume, &(struct outcome){error, detail});
+    exchange_go_on(context, resume_after_registry, &(struct registry_outcome){error, detail});
 }
 
 // Prepares the HTTP request to wait for a registry change or listing, and to continue with `then`.
