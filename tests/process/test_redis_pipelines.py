@@ -56,8 +56,8 @@ class PipelinesTest(cluster.ClusterTest):
 
     def test_a_key_stays_watched_after_select(self) -> None:
         other = str(self.create_database("watched", strategy="full", primaries="one"))
-        for change, expected in ((("PING",), [b"OK"]), (("SET", "w", "1"), None)):
-            connection = self.send(1, ("WATCH", "w"), change, ("SELECT", other), ("MULTI",), ("SET", "x", "1"),
+        for change, expected in ((("PING",), [0]), (("SET", "w", "1"), None)):
+            connection = self.send(1, ("WATCH", "w"), change, ("SELECT", other), ("MULTI",), ("EXISTS", "x"),
                                    ("EXEC",))
             self.assertEqual([connection.read_response() for _ in range(6)][-1], expected)
 
