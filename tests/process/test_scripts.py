@@ -132,6 +132,16 @@ class ScriptsTest(cluster.ClusterTest):
             client.eval("redis.call('publish', 'news', 'sent')", 0)
             self.assertEqual(subscriber.get_message(timeout=cluster.ANSWER_SECONDS)["data"], b"sent")
 
+    def test_a_transaction_never_calls_a_function_that_it_has_replaced(self) -> None:
+        client = self.connect(1)
+        client.function_load(library("queued", "return 1"), replace=True)
+        self.addCleanup(client.function_delete, "queued")
+        newer = library("queued", "return 2")
+        with self.assertRaisesRegex(redis.ResponseError, "change the library before MULTI"):
+            client.pipeline().function_load(newer, replace=True).fcall("queued", 0).execute()
+        self.assertEqual(client.pipeline().fcall("queued", 0).function_load(newer, replace=True).execute()[0], 1)
+        self.assertEqual(client.fcall("queued", 0), 2)
+
     def test_a_replaced_function_is_never_called_and_survives_a_failover(self) -> None:
         self.use_default_lease()
         self.cluster.succeed("keyspaces", "create", "parts", "--strategy", "consistent", "--replication-factor", "3")

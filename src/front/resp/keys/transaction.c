@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/integer.h"
+#include "core/command/function_commands.h"
 #include "front/resp/keys/batch.h"
 #include "front/resp/keys/remote.h"
 #include "front/resp/keys/watches.h"
@@ -17,9 +18,10 @@ enum phase { QUEUEING, SUBMITTING, CHECKING, REPLYING };
 struct transaction {
     enum phase phase;
     bool is_broken;
-    size_t count;        // the total number of queued commands
-    struct buf commands; // the queued commands that access keys, encoded
-    struct buf resolved; // the same commands, already looked up
+    bool changes_functions; // a queued command does, after the commands on keys have run
+    size_t count;           // the total number of queued commands
+    struct buf commands;    // the queued commands that access keys, encoded
+    struct buf resolved;    // the same commands, already looked up
     size_t command_count;
     unsigned flags; // the combined flags of the commands in `commands`
     // The queued commands that run outside the transaction, such as INFO. Each is encoded after the
@@ -99,6 +101,11 @@ static bool selects_other_database(const struct client *client)
            integer_read(client_argument(client, 1), &number) && number != client->database;
 }
 
+static bool calls_function(const struct client *client)
+{
+    return client_argument_is(client, 0, "fcall") || client_argument_is(client, 0, "fcall_ro");
+}
+
 static bool queue(struct client *client, const struct command *command)
 {
     struct transaction *transaction = client->transaction;
@@ -111,6 +118,13 @@ static bool queue(struct client *client, const struct command *command)
                      "ERR 'select' of another database is not supported within a transaction");
         return false;
     }
+    if (transaction->changes_functions && calls_function(client)) {
+        writer_error(&client->out, "ERR a transaction cannot call a function after it has changed "
+                                   "a library: change the library before MULTI");
+        return false;
+    }
+    transaction->changes_functions |= (command->flags & FUNCTION_CHANGES) == FUNCTION_CHANGES &&
+                                      client_argument_is(client, 0, "function");
     // Commands that access no data are queued separately and run after the commit. FLUSHDB, DBSIZE
     // and KEYS are queued with the key commands, so that they are atomic with them.
     if (command_is_local(command) && (command->flags & (READS | WRITES)) == 0) {

@@ -27,7 +27,6 @@ MISTAKES = [
 ]
 BAD_FIRST_LINES = ["", "#!lua", "#!lua name=", "#!lua name=a-b", "#!js name=x", "#!lua name=a name=b", "#!lua x=y"]
 NAMES = ["first", "second", "third", "fourth", "fifth", "sixth"]
-IN_MULTI = "Inside MULTI, FUNCTION commands run last."
 
 
 def library(rng: random.Random) -> str:
@@ -58,7 +57,8 @@ FAMILY = Family(
         Command("FUNCTION RESTORE <value> [APPEND | MERGE | FLUSH NOW]", 0.5, may_mutate=False),
     ],
     differences=[
-        Difference(IN_MULTI, "^FCALL|^KEYS|^GET", mode="multi"),
+        Difference("Inside MULTI, no call may follow a change of the libraries", "^FCALL|^FUNCTION",
+                   brusio="EXECABORT|cannot call a function", mode="multi"),
         Difference("Either of several existing functions may be named", "^FUNCTION LOAD",
                    redis=r"Function \w+ already", brusio=r"Function \w+ already"),
     ],
