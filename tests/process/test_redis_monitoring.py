@@ -128,6 +128,20 @@ class MonitoringTest(cluster.ClusterTest):
                          [b"GET a", b"PUBLISH channel text", b"DEL " + b"c " * 30 + b"... (10 more arguments)",
                           b"SET b " + b"x" * 128 + b"... (2 more bytes)"])
 
+    def test_a_long_pipeline_does_not_hide_a_slow_write(self) -> None:
+        client = self.connect(2)
+        script = b"local t = os.clock() while os.clock() - t < 0.1 do end return redis.call('set', 'slow', 1)"
+        digest = client.script_load(script)
+        client.evalsha(digest, 0)
+        client.slowlog_reset()
+        with client.pipeline(transaction=False) as pipeline:
+            pipeline.evalsha(digest, 0)
+            for _ in range(150):
+                pipeline.set("a", 1)
+            pipeline.execute()
+        self.assertTrue([entry for entry in client.slowlog_get(-1)
+                         if entry["command"].startswith(b"EVALSHA") and entry["duration"] >= 100000])
+
     def test_a_scoped_token_neither_sees_nor_kills_others(self) -> None:
         created = self.cluster.succeed("--json", "tokens", "create", "shop", "--role", "write", "--prefix", "shop:")
         root, shop = self.connect(1), self.connect(1, created.json()["token"])

@@ -185,13 +185,14 @@ struct batched_call stats_add_to_batch(struct client *client)
     return call;
 }
 
-void stats_on_batch_reply(struct client *client, bool was_blocked)
+uint64_t stats_on_batch_reply(struct client *client, bool was_blocked)
 {
     uint64_t duration_us = stats_lap(client);
     if (was_blocked)
-        return;
+        return 0;
     client->meter->unshared_us += duration_us;
     client->meter->batch_us += duration_us;
+    return duration_us;
 }
 
 uint64_t stats_end_in_batch(struct client *client, struct batched_call call,

@@ -60,6 +60,8 @@ struct command_meter {
     uint64_t batch_us; // the duration of the batch so far
     // The part of the batch's duration that has not been attributed to a command yet.
     uint64_t unshared_us;
+    // The duration of the batch's last request, while that request's last result is delivered.
+    uint64_t request_us;
 };
 
 struct batched_call {
@@ -93,8 +95,8 @@ bool stats_is_slow(const struct client *client, enum operation_class operation_c
 // result to stats_end_in_batch when the command is answered.
 struct batched_call stats_add_to_batch(struct client *client);
 // Call it when a reply to the client's batch of commands arrives. Adds the elapsed time to the
-// batch's duration, unless the time was spent waiting in a blocking command.
-void stats_on_batch_reply(struct client *client, bool was_blocked);
+// batch's duration, unless it was spent waiting in a blocking command. Returns the time added.
+uint64_t stats_on_batch_reply(struct client *client, bool was_blocked);
 // Ends the measurement of the batch's first unanswered command, and returns its duration.
 uint64_t stats_end_in_batch(struct client *client, struct batched_call call,
                             const struct result *result, size_t unanswered);
