@@ -152,7 +152,7 @@ static void deliver_messages(struct bench_peer *from, struct bench_peer *to)
 
 static void run_session(struct bench_peer *from, struct bench_peer *to)
 {
-    from->session = session_open(&from->space, &from->world, 2, SESSION_ID, 0, false, false,
+    from->session = session_open(&from->space, &from->world, 2, SESSION_ID, 0, false,
                                  (struct stamp){0}, &from->effects);
     while (!session_is_over(from->session)) {
         deliver_messages(from, to);

@@ -251,8 +251,8 @@ static void open_session(struct talk *talk, unsigned from)
     struct peer *peer = &talk->peers[from];
     bool audit = input_below(&talk->input, 2) != 0;
     if (peer->session == NULL)
-        peer->session = session_open(&peer->space, &peer->world, 1 + !from, SESSION, 3, audit,
-                                     false, none, effects_at(&peer->effects, talk->now_us));
+        peer->session = session_open(&peer->space, &peer->world, 1 + !from, SESSION, 3, audit, none,
+                                     effects_at(&peer->effects, talk->now_us));
     settle(talk, from);
 }
 

@@ -120,8 +120,7 @@ bool guest_moderator_on_closed(struct guest_moderator *moderator, uint64_t conne
     if (call == NULL)
         return false;
     errmsg_set(&detail, ERR_NETWORK,
-               "the member at %s did not confirm the decision (%.100s): try again; a member older "
-               "than release 0.2.0 accepts none from a guest peer",
+               "the member at %s did not confirm the decision (%.100s): try again",
                moderator->outbound->member_address, reason);
     finish(moderator, call, ERR_NETWORK, &detail);
     return true;

@@ -200,6 +200,12 @@ static void perform(const struct guest_net *net, const struct guest_action *acti
                  "and stays readable until `brusio unsubscribe` removes it",
                  action->bytes);
         break;
+    case GUEST_REPORT_OUTDATED:
+        log_line(LOG_WARNING,
+                 "refused the guest or device at %s, because its release is older than 0.7.0; "
+                 "upgrade it, and it will upload its unsent writes",
+                 action->bytes);
+        break;
     case GUEST_REPORT_DELETED:
         log_line(LOG_WARNING, "\"%s\" was deleted by an administrator; removing this copy",
                  action->bytes);

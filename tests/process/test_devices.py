@@ -299,8 +299,8 @@ class Devices(cluster.ClusterTest):
         van, writes = self.lose_sales(("1A", "Anna"), ("1A", "Bruno"))
         self.office.succeed("keyspaces", "resume", "seats", "--discard-lost")
         answers = [people.ask(van.own(), "GET", write) for write in writes]
-        self.assertEqual([(answer["outcome"], answer.get("value")) for answer in answers],
-                         [("rejected", None), ("rejected", "Bruno")])
+        self.assertEqual([(answer["outcome"], answer["reason"], answer.get("value")) for answer in answers],
+                         [("rejected", "discarded", None), ("rejected", "discarded", "Bruno")])
         cluster.wait_for("the seat is free", lambda: van.own().ask("GET", "/v1/kv/seats/1A").status == 404)
 
     def test_a_write_that_no_list_has_brought_back_does_not_stay_tentative(self) -> None:

@@ -38,6 +38,8 @@ static void print_write(const json_t *write)
         printf(": %" PRIu64 " versions", members_number(write, "conflicts") + 1);
     else if (member_is(write, "reason", "dependent"))
         printf(": it was built on a rejected write");
+    else if (member_is(write, "reason", "discarded"))
+        printf(": the cluster lost it, and an operator discarded it");
     else if (members_have(write, "reason"))
         printf(": another write became final first");
     putchar('\n');

@@ -41,7 +41,6 @@ static void decode_head(struct cursor *in, struct queue_cursor *queue)
     in->failed |= format != FORMAT_WITH_QUEUE || knowledge_is_empty(&queue->dots);
 }
 
-// A cursor without a queue, timers and baselines has the format of release 0.4.0.
 static void encode_timers(struct buf *out, const struct change_timer timers[CHANGE_TIMERS])
 {
     for (unsigned i = 0; i < CHANGE_TIMERS; i++) {

@@ -23,7 +23,6 @@ enum {
     FLAG_SIGNED = 2,
     ROLE_SHIFT = 2,
     ROLE_MASK = 3,
-    // Release 0.4.0 refuses a header with either of these flags (rule R42).
     FLAG_PART = 16,
     FLAG_AWAITS_CHECKPOINT = 32,
     FLAGS_END = 64,

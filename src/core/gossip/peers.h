@@ -32,9 +32,6 @@
 // Idle peers rarely send anything, so one that was not contacted counts as reachable for this long.
 #define PEER_PRESUMED_US (UINT64_C(600) * 1000 * 1000)
 
-// Whether a peer can read baselines (rule R46), as its last session has shown.
-enum peer_baselines { PEER_BASELINES_UNKNOWN, PEER_BASELINES_YES, PEER_BASELINES_NO };
-
 struct peer {
     struct table_node node;
     uint64_t store_id;
@@ -54,7 +51,6 @@ struct peer {
     uint64_t offered;                    // changes up to this number were offered to it (idle.h)
     uint64_t *spaces;                    // owned, ascending; what it keeps
     uint32_t space_count;
-    enum peer_baselines baselines;
 };
 
 struct peers {

@@ -151,11 +151,12 @@ static bool must_countersign(const struct replica *replica, uint64_t epoch)
            replica->primary.self != NODE_NONE;
 }
 
-// The copy is based on `chain`, of which the peer has `shared`.
+// The copy includes the baselines that follow `shared`.
 static void send_countersigned(struct gossip *gossip, struct effects *effects,
-                               const struct replica *replica, uint64_t peer, struct baseline *chain,
+                               const struct replica *replica, uint64_t peer,
                                const struct baseline *shared)
 {
+    struct baseline *chain = replica->space.baseline;
     struct stability_record record = {0};
     if (!decode_own(replica, &record))
         return;
@@ -176,14 +177,8 @@ void publishing_countersign(struct gossip *gossip, struct effects *effects,
                             const struct replica *replica, uint64_t peer,
                             const struct message *message)
 {
-    if (!must_countersign(replica, message->epoch))
-        return;
-    const struct peer *known = peers_find(&gossip->peers, peer);
-    bool reads_baselines = message->kind == MESSAGE_SESSION_OPEN
-                               ? session_open_has_locator(&message->session_open)
-                               : known != NULL && known->baselines == PEER_BASELINES_YES;
-    struct baseline *chain = reads_baselines ? replica->space.baseline : NULL;
-    send_countersigned(gossip, effects, replica, peer, chain, chain);
+    if (must_countersign(replica, message->epoch))
+        send_countersigned(gossip, effects, replica, peer, replica->space.baseline);
 }
 
 void publishing_fetch(struct gossip *gossip, struct effects *effects, const struct replica *replica,
@@ -208,7 +203,7 @@ void publishing_on_fetch(struct gossip *gossip, struct effects *effects,
     if (cursor_finish(&in) != ERR_OK || shared == chain)
         return;
     if (must_countersign(replica, message->epoch)) {
-        send_countersigned(gossip, effects, replica, peer, chain, shared);
+        send_countersigned(gossip, effects, replica, peer, shared);
         return;
     }
     struct buf record = stability_with_baselines(buf_slice(&replica->stability), chain, shared);
@@ -244,7 +239,7 @@ static void make(struct gossip *gossip, struct effects *effects, struct replica 
                                       .lease_held = replica->primary.is_self,
                                       .clean_audit_us = replica->clean_audit_us,
                                       .secret = replica->primary.secret};
-    // Guests of older releases read the records of signed keyspaces.
+    // Guests exchange the records of signed keyspaces with each other, without baselines.
     if (!replica->space.setting.is_signed)
         moment.baseline_origins = replica->setting.baseline_origins;
     replica->durable_awaited = false;

@@ -36,8 +36,8 @@ void publishing_help(struct gossip *gossip, struct effects *effects, struct repl
                      uint64_t peer, struct stamp number);
 
 // On a member, sends a copy of the stability record that `peer` can check although its cluster map,
-// whose epoch is in `message`, is older than the record. A peer of an older release cannot read
-// newer maps.
+// whose epoch is in `message`, is older than the record. A peer of the previous release cannot read
+// the maps of an upgraded cluster.
 void publishing_countersign(struct gossip *gossip, struct effects *effects,
                             const struct replica *replica, uint64_t peer,
                             const struct message *message);

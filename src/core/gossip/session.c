@@ -67,15 +67,15 @@ static void summary_put(struct buf *out, const struct space *space, uint64_t sal
 // --- openings
 
 struct session *session_open(struct space *space, struct session_world *world, uint64_t peer,
-                             uint64_t id, uint64_t salt, bool audit, bool is_legacy,
-                             struct stamp stability, struct effects *effects)
+                             uint64_t id, uint64_t salt, bool audit, struct stamp stability,
+                             struct effects *effects)
 {
     struct session *session = session_new(space, world, peer, id, salt, effects->now_us);
     session->opener = true;
     session->offered = space->issued;
     session->wants_audit = audit;
     session->stability = stability;
-    session->has_sent_locator = space->baseline != NULL && !is_legacy;
+    session->has_sent_locator = space->baseline != NULL;
     summary_put(&session->scratch, space, salt, session->has_sent_locator);
     if (session->has_sent_locator)
         baseline_locator_encode(&session->scratch, space->baseline);
@@ -121,11 +121,6 @@ static void tell_known(struct session *session, struct effects *effects, struct 
     session_send(session, effects, &message);
 }
 
-bool session_open_has_locator(const struct message_session_open *open)
-{
-    return open->summary.length > SUMMARY_BYTES;
-}
-
 static bool is_equal(const struct session *session, struct slice summary)
 {
     uint8_t bytes[SUMMARY_BYTES];
@@ -149,7 +144,7 @@ struct session *session_accept(struct space *space, struct session_world *world,
     struct session *session =
         session_new(space, world, peer, open->session, open->salt, effects->now_us);
     session->stability = stability;
-    session->has_locator = session_open_has_locator(open);
+    session->has_locator = open->summary.length > SUMMARY_BYTES;
     struct cursor summary = cursor_of(open->summary);
     if (is_equal(session, cursor_bytes(&summary, SUMMARY_BYTES)) && !audit) {
         session->out.state = OUT_ENDED;
@@ -217,10 +212,8 @@ static void on_known(struct session *session, struct effects *effects,
     struct baseline *shared = NULL;
     (void)baseline_decode_set(&known, chain, &in->known);
     (void)baseline_decode_set(&horizon, chain, &in->horizon);
-    if (session->has_sent_locator && cursor_left(&horizon) > 0) {
-        session->has_locator = true;
+    if (session->has_sent_locator && cursor_left(&horizon) > 0)
         shared = baseline_locator_decode(&horizon, chain);
-    }
     if (cursor_finish(&known) != ERR_OK || cursor_finish(&horizon) != ERR_OK ||
         !knowledge_contains(&in->known, &in->horizon)) {
         session_break(session, effects, SESSION_BROKEN, true);

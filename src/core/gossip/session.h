@@ -152,7 +152,7 @@ struct session {
     enum session_verdict verdict;     // of what came in
     enum session_verdict out_verdict; // what the other made of our close
     struct stamp stability;           // as the owner told last
-    bool has_locator;                 // the peer has sent one, so it can read baselines (rule R46)
+    bool has_locator;                 // the peer's SESSION_OPEN had one (rule R46)
     struct hash128 told_horizon;
     struct knowledge told_known;
     uint64_t restored; // of the world when this began, and by this since
@@ -171,10 +171,10 @@ struct session {
 
 // Opens a session: sends the summary. `id` and `salt` are drawn afresh by the caller. `stability`
 // is the number of the newest stability record here, which travels along. Gives a session, to be
-// ended by session_free. `is_legacy` selects the summary that release 0.4.0 can compare.
+// ended by session_free.
 struct session *session_open(struct space *space, struct session_world *world, uint64_t peer,
-                             uint64_t id, uint64_t salt, bool audit, bool is_legacy,
-                             struct stamp stability, struct effects *effects);
+                             uint64_t id, uint64_t salt, bool audit, struct stamp stability,
+                             struct effects *effects);
 
 // Answers a SESSION_OPEN: equal spaces at once if all is durable (then NULL), otherwise with a
 // session. `busy`: there is no room for one, and the opener is told so. `control_bytes` is what was
@@ -183,8 +183,6 @@ struct session *session_accept(struct space *space, struct session_world *world,
                                const struct message_session_open *open, struct stamp stability,
                                bool busy, struct effects *effects, size_t *control_bytes);
 void session_free(struct session *session);
-
-bool session_open_has_locator(const struct message_session_open *open);
 
 // The id of the session that a message is of; 0 for messages that are of none.
 uint64_t session_of_message(const struct message *message);

@@ -142,8 +142,7 @@ enum err sessions_open(struct gossip *gossip, struct effects *effects, struct re
         return ERR_BUSY;
     struct session *session =
         session_open(&replica->space, &gossip->world, peer->store_id, rng_u64(&gossip->rng),
-                     rng_u64(&gossip->rng), audit, peer->baselines == PEER_BASELINES_NO,
-                     replica->stability_number, effects);
+                     rng_u64(&gossip->rng), audit, replica->stability_number, effects);
     // The session's opening message carries only a summary of the local version vector. Keep the
     // full vector: if the session succeeds, the other peer has all of these operations.
     knowledge_copy(&session->told_known, &replica->space.known);
@@ -311,20 +310,11 @@ static void drop_earlier(struct gossip *gossip, uint64_t peer, const struct spac
     }
 }
 
-static void note_baselines(struct gossip *gossip, uint64_t store_id, bool can_read)
-{
-    struct peer *peer = peers_find(&gossip->peers, store_id);
-    if (peer != NULL)
-        peer->baselines = can_read ? PEER_BASELINES_YES : PEER_BASELINES_NO;
-}
-
 void sessions_on_open(struct gossip *gossip, struct effects *effects, struct replica *replica,
                       uint64_t peer, const struct message_session_open *open)
 {
     if (find_session(gossip, peer, &replica->space, open->session) != NULL)
         return; // duplicate message
-    if (session_open_has_locator(open))
-        note_baselines(gossip, peer, true);
     publishing_help(gossip, effects, replica, peer, open->stability);
     drop_earlier(gossip, peer, &replica->space);
     bool busy = gossip->parts_for_good || !make_room(gossip);
@@ -378,8 +368,6 @@ void sessions_on_message(struct gossip *gossip, struct effects *effects, struct 
     else if (message->kind == MESSAGE_SESSION_END && message->session_end.verdict < SESSION_BROKEN)
         publishing_help(gossip, effects, replica, peer, message->session_end.stability);
     session_on_message(session, effects, message, replica->stability_number);
-    if (session->has_sent_locator && session->known_seen)
-        note_baselines(gossip, peer, session->has_locator);
     if (session_is_over(session))
         conclude(gossip, effects, session);
 }

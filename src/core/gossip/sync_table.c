@@ -260,16 +260,11 @@ void sync_table_note_device(struct gossip *gossip, uint64_t device, const struct
     note_now(gossip, record);
 }
 
-void sync_table_note_idle(struct gossip *gossip, uint64_t device, const struct replica *replica,
-                          bool has_all)
+void sync_table_note_idle(struct gossip *gossip, uint64_t device, const struct replica *replica)
 {
     const struct sync_record *stored = sync_table_find(gossip, device, replica->space.id);
-    if (stored == NULL)
-        return;
-    struct sync_record record = *stored;
-    if (has_all)
-        record.received = knowledge_dots(&replica->space.known);
-    note_now(gossip, record);
+    if (stored != NULL)
+        note_now(gossip, *stored);
 }
 
 void sync_table_note_release(struct gossip *gossip, uint64_t peer, struct slice release)

@@ -27,9 +27,8 @@ void sync_table_note_peer(struct gossip *gossip, uint64_t peer, struct replica *
 // Records the operations that a device has, and how many of its own this member lacks.
 void sync_table_note_device(struct gossip *gossip, uint64_t device, const struct replica *replica,
                             const struct knowledge *known, uint64_t unsent);
-// Updates the time of a device's record. If `has_all` is set, the device has caught up since.
-void sync_table_note_idle(struct gossip *gossip, uint64_t device, const struct replica *replica,
-                          bool has_all);
+// Updates the time of a device's record.
+void sync_table_note_idle(struct gossip *gossip, uint64_t device, const struct replica *replica);
 void sync_table_note_release(struct gossip *gossip, uint64_t peer, struct slice release);
 
 // Merges encoded records from another member or a backup, and passes them on if `spreads` is set.

@@ -8,6 +8,7 @@
 // the access records of every channel.
 enum { LISTINGS_PER_TICK = 8 };
 enum { DENIED_INQUIRIES_MAX = 64 };
+enum { REFUSAL_REPORT_US = 60 * 1000 * 1000 };
 
 struct connection {
     struct list link;
@@ -92,7 +93,6 @@ void guest_inbound_on_opened(struct guest_inbound *inbound, uint64_t id,
     struct connection *connection = memory_zeroed(1, sizeof *connection);
     connection->id = id;
     connection->client.identity = *identity;
-    connection->client.version = GUEST_PROTOCOL_VERSION;
     connection->client.may_stay = inbound->count < GUEST_INBOUND_STAY_MAX;
     memcpy(connection->client.host, host, strlen(host));
     connection->heard_us = connection->granted_us = inbound->local->effects->now_us;
@@ -114,6 +114,21 @@ void guest_inbound_on_closed(struct guest_inbound *inbound, uint64_t id)
         forget(inbound, connection);
 }
 
+// An outdated guest keeps reconnecting, so its refusals are not all reported.
+static bool refuse_outdated(struct guest_inbound *inbound, const struct guest_client *client,
+                            const struct guest_message *request)
+{
+    uint64_t now_us = inbound->local->effects->now_us;
+    if (request->kind != GUEST_HELLO || request->hello.version >= GUEST_PROTOCOL_VERSION)
+        return false;
+    if (now_us >= inbound->next_refusal_report_us) {
+        inbound->next_refusal_report_us = now_us + REFUSAL_REPORT_US;
+        guest_outbox_add(inbound->outbox, inbound->local, GUEST_REPORT_OUTDATED, 0,
+                         slice_of_text(client->host));
+    }
+    return true;
+}
+
 void guest_inbound_on_message(struct guest_inbound *inbound, uint64_t id, struct slice message)
 {
     struct connection *connection = find_connection(inbound, id);
@@ -126,6 +141,7 @@ void guest_inbound_on_message(struct guest_inbound *inbound, uint64_t id, struct
     // client could otherwise fill the outbox.
     bool stays = connection->last_reply <= inbound->outbox->taken &&
                  guest_message_decode(message, &request) == ERR_OK &&
+                 !refuse_outdated(inbound, &connection->client, &request) &&
                  guest_server_answer(&inbound->server, inbound->local, &connection->client,
                                      &request, &reply) &&
                  !reply.overflown;

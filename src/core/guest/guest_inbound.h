@@ -21,6 +21,7 @@ struct guest_inbound {
     struct guest_outbox *outbox; // borrowed
     struct guest_server server;
     struct list connections; // oldest first
+    uint64_t next_refusal_report_us;
     uint32_t count;
 };
 

@@ -7,14 +7,8 @@
 
 #include "model/stamp.h"
 
-// Version 2 adds OFFER and the last field of WELCOME. Version 3 adds keyspaces, version 4
-// adds PART and LOST, and version 5 adds QUEUE and DAMAGE.
+// A node refuses the guests and members of earlier versions.
 #define GUEST_PROTOCOL_VERSION 5u
-#define GUEST_PROTOCOL_VERSION_QUEUE 5u
-#define GUEST_PROTOCOL_VERSION_DAMAGE 5u
-#define GUEST_PROTOCOL_VERSION_PARTS 4u
-#define GUEST_PROTOCOL_VERSION_KEYSPACES 3u
-#define GUEST_PROTOCOL_VERSION_MIN 1u
 
 // The result of sending operations over a guest connection. If the operations have different
 // results, the highest value is reported.

@@ -290,7 +290,13 @@ void guest_outbound_on_message(struct guest_outbound *outbound, uint64_t connect
     struct guest_message message;
     if (target == NULL || !target->is_open)
         return;
-    if (guest_message_decode(bytes, &message) != ERR_OK ||
+    enum err error = guest_message_decode(bytes, &message);
+    if (error == ERR_OK && is_member(target) && message.kind == GUEST_WELCOME &&
+        message.welcome.channels.length > 0 && message.welcome.version < GUEST_PROTOCOL_VERSION) {
+        give_up(outbound, target, "its release is older than 0.7.0, so upgrade the cluster");
+        return;
+    }
+    if (error != ERR_OK ||
         !guest_visit_on_message(&target->visit, outbound->local, &message, bytes.length)) {
         give_up(outbound, target, "it sent an invalid reply");
         return;

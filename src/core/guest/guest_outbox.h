@@ -23,6 +23,7 @@ enum guest_action_kind {
     GUEST_REPORT_SLOW,       // `bytes` describes a transfer that takes long
     GUEST_REPORT_DELETED,    // `bytes` is the channel's name
     GUEST_REPORT_KEPT,       // `bytes` is the name of a deleted keyspace whose copy stays
+    GUEST_REPORT_OUTDATED,   // `bytes` is the host of a guest whose protocol is too old
 };
 
 struct guest_action {

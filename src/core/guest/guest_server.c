@@ -83,8 +83,7 @@ void guest_server_list_channels(struct guest_server *server, struct guest_local 
         if (guest_access_of(local, &client->identity, control->space.id).replica == NULL)
             continue;
         const struct replica *notes = notes_of(local, control);
-        if (notes == NULL ||
-            (replica_is_keyspace(notes) && client->version < GUEST_PROTOCOL_VERSION_KEYSPACES))
+        if (notes == NULL)
             continue;
         client->channels =
             memory_resize(client->channels, (client->channel_count + 1) * sizeof *client->channels);
@@ -255,10 +254,8 @@ static void welcome(struct guest_server *server, struct guest_local *local,
                                                 .channels = buf_slice(&channels),
                                                 .contacts = buf_slice(&contacts),
                                                 .notices = buf_slice(&notices)}};
-    if (hello->version > GUEST_PROTOCOL_VERSION_MIN && client->channel_count > 0 &&
-        guest_local_is_member(local))
+    if (client->channel_count > 0 && guest_local_is_member(local)) {
         message.welcome.member = agreement_self(local->node.agreement);
-    if (message.welcome.member != 0 && hello->version >= GUEST_PROTOCOL_VERSION_PARTS) {
         message.welcome.version = GUEST_PROTOCOL_VERSION;
         message.welcome.is_behind = local->node.peering->sync.finished == 0;
     }
@@ -268,8 +265,7 @@ static void welcome(struct guest_server *server, struct guest_local *local,
     buf_release(&notices);
 }
 
-// A device that polls while nothing has changed is as current as after its last download. A device
-// of release 0.5.0 confirms that download only in this way.
+// A device that polls while nothing has changed is as current as after its last download.
 static void note_device(const struct guest_server *server, struct guest_local *local,
                         const struct guest_client *client, struct slice release)
 {
@@ -280,8 +276,7 @@ static void note_device(const struct guest_server *server, struct guest_local *l
             continue;
         sync_table_note_release(local->gossip, client->identity.device, release);
         if (is_current)
-            sync_table_note_idle(local->gossip, client->identity.device, replica,
-                                 client->version < GUEST_PROTOCOL_VERSION_PARTS);
+            sync_table_note_idle(local->gossip, client->identity.device, replica);
     }
 }
 
@@ -289,12 +284,9 @@ static bool on_hello(struct guest_server *server, struct guest_local *local,
                      struct guest_client *client, const struct guest_message_hello *hello,
                      struct buf *reply)
 {
-    if (hello->version < GUEST_PROTOCOL_VERSION_MIN)
-        return false;
     if (!guest_local_is_member(local) &&
         !guest_local_adopt_view(local, hello->about, GUEST_ROLE_GUEST))
         return false;
-    client->version = hello->version;
     guest_server_list_channels(server, local, client);
     note_device(server, local, client, hello->about);
     // Record the client's address only once per connection. Each address change notifies the other

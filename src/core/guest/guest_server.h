@@ -31,7 +31,6 @@ struct guest_client {
     uint32_t channel_count;
     bool may_stay; // set by the caller: there is room to keep the connection open
     bool is_greeted;
-    uint64_t version;       // of its protocol; assumed to be the newest until its first HELLO
     uint64_t told_contacts; // identifies the state of the rosters when it was last sent contacts
     uint64_t told_mark;     // guest_server_mark() when the client's last HELLO was answered
 };

@@ -44,13 +44,13 @@ static void begin_pull(struct guest_sync *sync, const struct space *space)
 }
 
 struct guest_sync *guest_sync_new(const struct guest_local *local, const struct space *space,
-                                  node_id member, bool has_parts)
+                                  node_id member)
 {
     struct guest_sync *sync = memory_zeroed(1, sizeof *sync);
     sync->space = space->id;
     sync->began_us = local->effects->now_us;
     sync->member = member;
-    sync->has_parts = has_parts;
+    sync->has_parts = member != NODE_NONE;
     sync->shared_depth = BASELINE_DEPTH_MAX;
     if (member != NODE_NONE)
         guest_loss_expect(space, &sync->expected);
@@ -393,7 +393,7 @@ static bool ask_backlog(struct guest_sync *sync, struct space *space, struct buf
     // A full disk makes every download fail. Any other failure would affect these writes too.
     bool is_promising = !sync->was_paused && (sync->outcome == GUEST_ACCEPTED || space->room_low);
     struct guest_batch batch;
-    if (!backlog->is_supported || backlog->is_held || backlog->position == 0 || !is_promising ||
+    if (sync->member == NODE_NONE || backlog->is_held || backlog->position == 0 || !is_promising ||
         has_sent_enough(backlog, budget))
         return false;
     bool asks = guest_batch_collect_backlog(space, &backlog->position, &wanted, &batch) == ERR_OK &&

@@ -39,7 +39,6 @@ struct guest_upload {
 
 // The queued writes that one synchronization sends ahead of their turn (rule R49).
 struct guest_backlog_upload {
-    bool is_supported; // by the server; the caller sets it
     bool is_held;      // the server still has writes from an earlier synchronization
     uint64_t position; // in the queue, of the next write to send; 0 if there is none
     uint32_t requests;
@@ -81,7 +80,7 @@ struct guest_sync {
 };
 
 struct guest_sync *guest_sync_new(const struct guest_local *local, const struct space *space,
-                                  node_id member, bool has_parts);
+                                  node_id member);
 // Accepts NULL.
 void guest_sync_free(struct guest_sync *sync);
 

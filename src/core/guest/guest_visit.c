@@ -143,7 +143,7 @@ static bool ask_offer(struct guest_visit *visit, struct guest_local *local, stru
 // The device uploads one copy at a time (rule R51).
 static bool ask_damage(struct guest_visit *visit, struct buf *request)
 {
-    if (visit->version < GUEST_PROTOCOL_VERSION_DAMAGE || visit->copy.list.length > 0)
+    if (visit->member == NODE_NONE || visit->copy.list.length > 0)
         return false;
     for (uint32_t i = 0; i < visit->space_count; i++) {
         struct guest_shared_space *shared = &visit->spaces[i];
@@ -163,7 +163,7 @@ static bool ask_lost(struct guest_visit *visit, struct guest_local *local, struc
     struct lost_upload *upload = visit->copy.list.length > 0 ? &visit->copy : NULL;
     for (uint32_t i = 0; i < visit->space_count && upload == NULL; i++)
         upload = guest_recovery_find_list(local, visit->spaces[i].id);
-    if (upload == NULL || !visit->has_parts || local->effects->now_us < visit->offer_us)
+    if (upload == NULL || visit->member == NODE_NONE || local->effects->now_us < visit->offer_us)
         return false;
     struct slice list = lost_list_piece_at(buf_slice(&upload->list), upload->offset);
     if (upload != visit->listed || upload->offset != visit->list_offset) {
@@ -254,10 +254,9 @@ static void begin_sync(const struct guest_visit *visit, const struct guest_local
     shared->is_confirming &= shared->synced_revision == shared->revision;
     shared->begun_revision = shared->revision;
     shared->synced_access_revision = access_revision(local, replica);
-    shared->sync = guest_sync_new(local, &replica->space, visit->member, visit->has_parts);
+    shared->sync = guest_sync_new(local, &replica->space, visit->member);
     shared->was_paused = guest_keyspaces_is_paused(&local->node.agreement->map, replica);
     shared->sync->was_paused = shared->was_paused;
-    shared->sync->backlog.is_supported = visit->version >= GUEST_PROTOCOL_VERSION_QUEUE;
 }
 
 // Appends the next synchronization request for the replicas that this guest shares with the server.
@@ -431,8 +430,6 @@ static bool on_welcome(struct guest_visit *visit, struct guest_local *local,
     visit->member = is_with_member(visit) && welcome->member <= NODES_MAX ? (node_id)welcome->member
                                                                           : NODE_NONE;
     visit->may_stay = welcome->may_stay;
-    visit->version = is_with_member(visit) ? welcome->version : 0;
-    visit->has_parts = visit->version >= GUEST_PROTOCOL_VERSION_PARTS;
     visit->is_behind = welcome->is_behind != 0;
     return take_channels(visit, local, welcome->channels);
 }

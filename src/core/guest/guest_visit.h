@@ -39,7 +39,7 @@ struct guest_visit {
     // field if it expects that the guest has no channel left, because a member then closes the
     // connection right after its reply to HELLO.
     bool inquires_first;
-    node_id member;               // the server, if it accepts offers; otherwise NODE_NONE
+    node_id member;               // the server, if it is a member; otherwise NODE_NONE
     struct guest_former *offered; // borrowed; the source of the pending OFFER, or NULL
     uint64_t offer_us; // no OFFER is sent before this time, at which the caller must ask again
     uint64_t offer_delay_us;
@@ -49,10 +49,8 @@ struct guest_visit {
     size_t list_piece_bytes;
     uint64_t list_id;
     uint64_t list_held_bytes;
-    bool may_list;    // the last request was not a LOST
-    bool has_parts;   // the server supports PART
-    uint64_t version; // of the member's protocol, or 0 if it does not support PART
-    bool is_behind;   // the server may lack old writes, so it cannot provide a first download
+    bool may_list;  // the last request was not a LOST
+    bool is_behind; // the server may lack old writes, so it cannot provide a first download
     bool is_greeted;
     bool is_last; // the server's cluster was restored, so the guest only inquires and starts over
     bool needs_greeting;

@@ -4,7 +4,7 @@
 // The entries are sorted, so that a member can merge the lists of all devices in small steps.
 //
 // A member takes and stores a list in *pieces*, each as one value. A list that fits is its own only
-// piece. The pieces of a longer one have a header, which release 0.6.0 refuses.
+// piece. The pieces of a longer one have a header.
 #ifndef BRUSIO_CORE_GUEST_LOST_LIST_H
 #define BRUSIO_CORE_GUEST_LOST_LIST_H
 

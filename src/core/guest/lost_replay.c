@@ -48,9 +48,8 @@ static enum err append_replayed_record(struct decision_builder *builder,
                                         &record->value);
     enum err error = outcome_decode(record->value, &outcome);
     CHECK(error == ERR_OK);
-    // Devices of earlier releases cannot decode another reason.
     if (discards && !outcome_is_rejection(outcome.outcome))
-        outcome.outcome = OUTCOME_CONFLICT;
+        outcome.outcome = OUTCOME_DISCARDED;
     outcome.decided_ms = space->setting.outcome_retention_ms != 0 ? space->utc_ms : 0;
     buf_init(&bytes, 2 * sizeof outcome);
     outcome_encode(&bytes, &outcome);

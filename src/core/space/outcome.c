@@ -8,6 +8,10 @@
 enum { MARK = 0xff, OUTCOME_HEAD_BYTES = 3, VERSION_BYTES = 16, VERSION_HASH_BITS = 32 };
 enum { WRITE_PUT, WRITE_DELETE, WRITE_CONDITION };
 
+// OUTCOME_DISCARDED is stored as OUTCOME_CONFLICT with this bit in its time, because peers and
+// devices of 0.7.0 cannot decode another number.
+#define DISCARDED_BIT (UINT64_C(1) << 62)
+
 #define WATERMARK_PREFIX "\377\377w"
 
 _Static_assert(OUTCOME_HEAD_BYTES + FIRST_WINS_KEY_BYTES_MAX + VERSION_BYTES <= KEY_BYTES_MAX,
@@ -60,12 +64,14 @@ bool outcome_key_parse(struct slice key, enum outcome_record *kind, struct write
 
 void outcome_encode(struct buf *out, const struct write_outcome *outcome)
 {
-    buf_append_u8(out, (uint8_t)outcome->outcome);
+    bool is_discarded = outcome->outcome == OUTCOME_DISCARDED;
+    uint64_t time = outcome->decided_ms | (is_discarded ? DISCARDED_BIT : 0);
+    buf_append_u8(out, (uint8_t)(is_discarded ? OUTCOME_CONFLICT : outcome->outcome));
     buf_append_u8(out, outcome->is_condition ? WRITE_CONDITION
                        : outcome->is_delete  ? WRITE_DELETE
                                              : WRITE_PUT);
-    if (outcome->decided_ms != 0)
-        buf_append_varint(out, outcome->decided_ms);
+    if (time != 0)
+        buf_append_varint(out, time);
 }
 
 enum err outcome_decode(struct slice bytes, struct write_outcome *out)
@@ -75,7 +81,10 @@ enum err outcome_decode(struct slice bytes, struct write_outcome *out)
     uint64_t kind = cursor_varint_max(&in, WRITE_CONDITION);
     out->is_delete = kind == WRITE_DELETE;
     out->is_condition = kind == WRITE_CONDITION;
-    out->decided_ms = cursor_left(&in) > 0 ? cursor_varint(&in) : 0;
+    uint64_t time = cursor_left(&in) > 0 ? cursor_varint(&in) : 0;
+    out->decided_ms = time & ~DISCARDED_BIT;
+    if (out->outcome == OUTCOME_CONFLICT && (time & DISCARDED_BIT) != 0)
+        out->outcome = OUTCOME_DISCARDED;
     return cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_CORRUPT;
 }
 

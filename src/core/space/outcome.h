@@ -27,19 +27,21 @@
 // The labels of a first-wins keyspace.
 enum { LABEL_TENTATIVE = 1, LABEL_REJECTED };
 
-// The numbers are stored.
+// The numbers up to OUTCOME_DEPENDENT are stored.
 enum outcome {
     OUTCOME_TENTATIVE,
     OUTCOME_FINAL,
     OUTCOME_CONFLICT,  // rejected, because the writer had not seen the key's final value
     OUTCOME_DEPENDENT, // rejected, because it was built on a rejected write
     OUTCOME_FORGOTTEN, // decided, but the record was removed (rule R43); never stored
+    OUTCOME_DISCARDED, // rejected, because the cluster lost it and the operator gave it up
     OUTCOME_COUNT
 };
 
 static inline bool outcome_is_rejection(enum outcome outcome)
 {
-    return outcome == OUTCOME_CONFLICT || outcome == OUTCOME_DEPENDENT;
+    return outcome == OUTCOME_CONFLICT || outcome == OUTCOME_DEPENDENT ||
+           outcome == OUTCOME_DISCARDED;
 }
 
 enum outcome_record {

@@ -206,9 +206,9 @@ void session_bench_open(struct session_bench *bench, unsigned from, unsigned to,
 {
     struct session_peer *peer = &bench->peers[from];
     uint64_t id = bench->next_id++ * UINT64_C(0x9e3779b97f4a7c15);
-    struct session *session = session_open(
-        session_bench_space(bench, from), &peer->world, to + 1, id, id ^ 77, audit, false,
-        no_stability, effects_at(bench_effects(bench->spaces, from), bench->now_us));
+    struct session *session =
+        session_open(session_bench_space(bench, from), &peer->world, to + 1, id, id ^ 77, audit,
+                     no_stability, effects_at(bench_effects(bench->spaces, from), bench->now_us));
     list_append(&peer->sessions, &session->link);
     session_bench_step(bench, from);
 }

@@ -184,6 +184,19 @@ TEST(test_guest_isolation__every_message_has_its_reply_for_a_granted_channel)
                      GUEST_ACCEPTED);
 }
 
+TEST(test_guest_isolation__a_guest_with_an_earlier_protocol_is_refused)
+{
+    const struct guest_message hello = {.kind = GUEST_HELLO,
+                                        .hello.version = GUEST_PROTOCOL_VERSION - 1};
+    for (unsigned i = 0; i < 2; i++) {
+        struct guest_message reply;
+        struct guest_probe probe;
+        guest_probe_open(&probe, scene.world, friend(), scene.servers[i]);
+        assert_false(guest_probe_ask(&probe, &hello, &reply));
+        guest_probe_close(&probe);
+    }
+}
+
 TEST(test_guest_isolation__other_spaces_get_the_same_reply_as_spaces_that_do_not_exist)
 {
     assert_denied(friend(), 12345);

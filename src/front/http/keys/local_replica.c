@@ -68,7 +68,8 @@ void local_replica_append_write(struct buf *out, struct write_id write,
         [OUTCOME_FINAL] = "\"final\"",
         [OUTCOME_FORGOTTEN] = "\"forgotten\"",
         [OUTCOME_CONFLICT] = "\"rejected\",\"reason\":\"conflict\"",
-        [OUTCOME_DEPENDENT] = "\"rejected\",\"reason\":\"dependent\""};
+        [OUTCOME_DEPENDENT] = "\"rejected\",\"reason\":\"dependent\"",
+        [OUTCOME_DISCARDED] = "\"rejected\",\"reason\":\"discarded\""};
     char version[STAMP_TEXT_BYTES];
     stamp_format(write.version, version);
     json_append_bytes(out, "key", write.key);

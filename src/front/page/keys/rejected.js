@@ -9,12 +9,13 @@ import { OUTCOME_POLL_MS, writePathOf } from "./record.js";
 
 /**
  * @typedef {{key?: string, key_base64?: string, value?: string, value_base64?: string, version: string,
- *     reason: "conflict" | "dependent", delete?: boolean}} RejectedWrite
+ *     reason: "conflict" | "dependent" | "discarded", delete?: boolean}} RejectedWrite
  */
 
 const REASONS = {
     conflict: "Another write to this key became final first.",
     dependent: "It was built on a rejected write.",
+    discarded: "The cluster lost it, and an operator discarded it.",
 };
 
 /**
