@@ -7,7 +7,7 @@
 
 #include <inttypes.h>
 
-enum { PARTS_MAX = 4 };
+enum { PARTS_MAX = 4, CONDITIONAL_ONE_IN = 3 };
 
 static bool copy_version(void *out, const struct space_version *version)
 {
@@ -94,9 +94,16 @@ void epidemic_bookings_write(struct epidemic_world *world, struct epidemic_peer 
     conditional_begin(&steps, (struct operation_id){0});
     if (count > 1)
         draw_transaction(&world->load.rng, request, ttl_ms, parts, count, &steps);
-    const struct request transaction = conditional_request(request->keyspace, buf_slice(&steps));
+    struct request booking =
+        count > 1 ? conditional_request(request->keyspace, buf_slice(&steps)) : *request;
+    booking.outcome_wait = OUTCOME_WAIT_IF_CONNECTED;
+    if (count == 1 && handle % CONDITIONAL_ONE_IN == 0) {
+        booking.item.condition =
+            stamp_is_zero(parts[0].seen) ? CONDITION_ABSENT : CONDITION_PRESENT;
+        parts[0].is_dismissed = true; // if its node reports a rejection
+    }
     world->load.is_booking = true;
-    epidemic_peer_request(peer, count > 1 ? &transaction : request, handle);
+    epidemic_peer_request(peer, &booking, handle);
     world->load.is_booking = false;
     buf_release(&steps);
     if (knowledge_dots(&space->known) != known)
@@ -122,9 +129,15 @@ void epidemic_bookings_dismiss(struct epidemic_world *world, struct epidemic_pee
 void epidemic_bookings_on_reply(struct epidemic_world *world, uint64_t handle,
                                 const struct reply *reply)
 {
-    for (uint32_t i = 0; i < world->finality.count; i++)
-        if (world->finality.writes[i].handle == handle)
-            world->finality.writes[i].is_acknowledged = reply->error == ERR_OK;
+    for (uint32_t i = 0; i < world->finality.count; i++) {
+        struct finality_write *write = &world->finality.writes[i];
+        if (write->handle != handle)
+            continue;
+        write->is_acknowledged = reply->error == ERR_OK;
+        if ((reply->is_stable && write->outcome != OUTCOME_FINAL) ||
+            (reply->error == ERR_MISMATCH && !outcome_is_rejection(write->outcome)))
+            epidemic_world_violation(world, "a reply reports an outcome that was not decided");
+    }
 }
 
 static void report_violation(const struct epidemic_peer *peer, const char *violation)

@@ -21,6 +21,7 @@ struct waiting_write {
     uint64_t handle;
     uint32_t peer;
     uint32_t operation; // its number in the oracle
+    uint64_t asked_us;  // by the peer's clock
 };
 
 void epidemic_load_init(struct epidemic_load *load, uint64_t seed)
@@ -135,6 +136,25 @@ static void on_refused(struct epidemic_world *world, const struct epidemic_peer 
         load->mismatches++;
 }
 
+// A member that replies within a lease must have a second copy (rule R52). A member that has
+// stopped, left or lost its disk may have had that copy.
+static void check_second_copy(struct epidemic_world *world, struct epidemic_peer *peer,
+                              const struct waiting_write *waiting)
+{
+    struct dot dot = world->oracle.list[waiting->operation]->dot;
+    if (peer->index >= world->member_count || world->member_count == 1 || world->disks_lost > 0 ||
+        epidemic_peer_replica(peer) == NULL ||
+        peer->core->now_us >= waiting->asked_us + LEASE_MS_DEFAULT * UINT64_C(1000))
+        return;
+    for (uint32_t i = 0; i < world->member_count; i++) {
+        const struct replica *replica = epidemic_peer_replica(&world->peers[i]);
+        if (i != peer->index && (replica == NULL || knowledge_has(&replica->space.known, dot)))
+            return;
+    }
+    epidemic_world_violation(world, "member %" PRIu32 " acknowledged a write that has one copy",
+                             peer->index);
+}
+
 void epidemic_load_on_reply(struct epidemic_world *world, struct epidemic_peer *peer,
                             uint64_t handle, const struct reply *reply)
 {
@@ -151,6 +171,7 @@ void epidemic_load_on_reply(struct epidemic_world *world, struct epidemic_peer *
     struct oracle_operation *operation = world->oracle.list[waiting->operation];
     if (reply->error != ERR_OK || stamp_compare(reply->stamp, operation->stamp) != 0)
         unexpected(world, peer, reply);
+    check_second_copy(world, peer, waiting);
     operation->acknowledged = true;
     load->puts += !operation->dead;
     load->deletes += operation->dead;
@@ -179,6 +200,7 @@ static void ask(struct epidemic_world *world, struct epidemic_peer *peer,
     waiting->handle = handle;
     waiting->peer = peer->index;
     waiting->operation = load->written;
+    waiting->asked_us = peer->core->now_us;
     list_append(&load->waiting, &waiting->link);
     if (load->expected != ERR_OK)
         epidemic_world_violation(world,

@@ -117,6 +117,8 @@ static void make_first_map(struct epidemic_world *world)
     struct cluster_map *map = &world->maps[0];
     cluster_map_init(map);
     map->epoch = 1;
+    map->level = LEVEL_KNOWN;
+    map->lease_ms = LEASE_MS_DEFAULT;
     for (uint32_t i = 0; i < world->member_count; i++)
         add_member(world, map, i);
     map->optimistic_count = 1;
@@ -129,7 +131,6 @@ static void make_first_map(struct epidemic_world *world)
     if (!epidemic_world_is_first_wins(world))
         return;
     draw_voters(world, map);
-    map->level = LEVEL_KNOWN;
     map->optimistic[0].is_first_wins = true;
     map->optimistic[0].log_epoch = 1;
     map->optimistic[0].first_voters = cluster_map_voter_stores(map);

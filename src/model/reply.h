@@ -36,7 +36,7 @@ struct reply {
     struct slice entries; // of a list: list_entry_append's bytes; borrowed
     struct list_cursor cursor;   // of a list: where to go on; key borrowed
     uint64_t expiry_ms;          // what was read, or written, expires then, UTC; 0: never
-    bool is_stable;              // of a read of an optimistic keyspace: the value is
+    bool is_stable;              // in an optimistic keyspace: the value read or written is
     struct slice versions;       // and versions in conflict with it: version_entry_append's bytes
     uint32_t conflicts;          // so many there are in all; never on the wire
     uint32_t versions_hash;      // identifies all those versions, or is 0; never on the wire

@@ -88,6 +88,14 @@ enum condition {
 // strong: linearizable. local: whatever this node has, or nothing (ERR_NOT_FOUND); reads only.
 enum consistency { CONSISTENCY_STRONG, CONSISTENCY_LOCAL, CONSISTENCY_COUNT };
 
+// Whether the reply to a conditional write in a first-wins keyspace waits for the outcome (rule
+// R53). If the wait fails, the reply reports a tentative write.
+enum outcome_wait {
+    OUTCOME_WAIT_NEVER,
+    OUTCOME_WAIT_IF_CONNECTED,
+    OUTCOME_WAIT_ALWAYS // a node that expects no outcome refuses the write
+};
+
 #define LIST_LIMIT_MAX 1000
 
 // How long what expires may live.
@@ -189,6 +197,7 @@ struct request {
     enum consistency consistency;
     uint16_t slot;    // of a kind with ROUTE_SLOT
     bool only_stable; // of an optimistic read or scan: shows only what the primary has confirmed
+    enum outcome_wait outcome_wait; // never transmitted
 #ifdef BRUSIO_MUTANTS
     bool made_up; // says nothing, in words that no release knows
 #endif

@@ -27,6 +27,10 @@ class Seeds(Epidemic):
     def test_a_disk_loses_the_only_copy_of_a_write_that_superseded_stable_versions(self):
         self.assert_pass("316970463")
 
+    @seeds.needs_mutants
+    def test_a_member_that_acknowledges_the_only_copy(self) -> None:
+        self.caught("second-copy")
+
     def test_fifty_peers(self):
         self.run_all(seeds.FAST, 1, 4, "--peers", "50")
 

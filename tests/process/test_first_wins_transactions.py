@@ -78,7 +78,7 @@ class Transactions(Case):
         self.assertEqual(self.brusio(VAN, "txn", json.dumps(sale), "--wait", "1m").status, 4)
         self.assertEqual(self.brusio(VAN, "txn", json.dumps(sale), "--stable").status, 1)
         other = self.send(VAN, {**sale, "else": writes(waiting="Bruno")})
-        self.assertEqual((other["failed_condition"], other["outcome"]), (0, "tentative"))
+        self.assertEqual((other["failed_condition"], other["outcome"]), (0, "final"))
         self.assertTrue(self.outcome(VAN, ("a", other["version"]))["condition"])
         self.assertNotIn("version", self.send(VAN, {"then": writes(x=None, y=None)}))
         largest = {f"{number:0460}": "v" * 2**15 for number in range(32)}

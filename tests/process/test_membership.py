@@ -325,20 +325,38 @@ class WithNews(MembershipTest):
         made = self.new_cluster(3)
         silent = {"rumor_ms": 3600000, "anti_entropy_ms": 3600000}
         self.expect(made.client(1).post("/v1/keyspaces", {"mode": "optimistic", "name": "notes", **silent}), 201)
-        writer = made.client(3)
-        cluster.wait_for("node 3 keeps the keyspace",
+        # A member copies its own writes to another one at once, so the write comes from a roaming peer.
+        port, peer_port = ports.free(2)
+        process = subprocess.Popen(
+            [cluster.BRUSIOD, "--peer", "--join", f"127.0.0.1:{made.peer_port(3)}", "--http", f"127.0.0.1:{port}",
+             "--listen", f"127.0.0.1:{peer_port}", "--data", os.path.join(made.scratch, "peer"),
+             "--token-file", os.path.join(made.directory, "token"), "--key-file", os.path.join(made.directory, "key")],
+            stderr=subprocess.DEVNULL)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        cluster.wait_for("the peer listens", lambda: not ports.is_free(port))
+        writer = cluster.Client(port, made.token)
+        self.addCleanup(writer.close)
+        cluster.wait_for("the peer keeps the keyspace",
                          lambda: writer.put("k", "first words", keyspace="notes").status in (201, 204))
+        store = made.client(3).ask("GET", "/v1/peers").json()["self"]["store_id"]
         words = []
+
+        def holds(node):
+            return made.client(node).get("k", keyspace="notes").body == words[-1]
 
         def writes_for_itself():
             """What the nodes tell each other when they meet may take one write along, or some."""
             words.append(b"words %d" % len(words))
             self.expect(writer.put("k", words[-1], keyspace="notes"), 204)
-            return made.client(1).get("k", keyspace="notes").body != words[-1]
+            cluster.wait_for("node 3 has the write",
+                             lambda: writer.post("/v1/keyspaces/notes/exchange", {"peer": store}) and holds(3))
+            return not holds(1) and not holds(2)
 
-        cluster.wait_for("node 3 has something that node 1 lacks", writes_for_itself)
+        cluster.wait_for("node 3 has something that the others lack", writes_for_itself)
+        process.kill()
         made.remove(3)
-        self.assertIn(words[-1], [made.client(node).get("k", keyspace="notes").body for node in (1, 2)])
+        self.assertTrue(holds(1) or holds(2))
 
 
 class ByHand(MembershipTest):

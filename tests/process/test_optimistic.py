@@ -149,6 +149,27 @@ class Keyspaces(OptimisticTest):
             self.assertEqual(known["operations"]["known"], known["operations"]["stable"])
             self.assertEqual(known["primary"], self.keyspaces(self.cluster.client(node))["fast"]["primary"])
 
+
+class PeersTest(OptimisticTest):
+    """Has one member and two roaming peers. Unlike several members, they send no write of `slow` by themselves."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = daemons.MemberAndPeers(3, "--durability", "interval")
+        cls.addClassCleanup(cls.cluster.end)
+        cls.cluster.restart(1)
+        for name, paces in (("fast", FAST), ("slow", SLOW)):
+            cls.cluster.client(1).post("/v1/keyspaces", {"mode": "optimistic", "name": name, **paces})
+        cls.cluster.client(1).post("/v1/keyspaces", {"mode": "optimistic", "name": "slow-channels", "family": True})
+        cls.cluster.restart(2)
+        cls.cluster.restart(3)
+        cluster.wait_for("all have greeted each other", lambda: all(
+            cls.is_quiet(client) for client in cls.cluster.all_clients()), seconds=180)
+        cls.stores = {node: cls.cluster.client(node).ask("GET", "/v1/peers").json()["self"]["store_id"]
+                      for node in cls.cluster.numbers()}
+
+
+class Conflicts(PeersTest):
     def test_a_version_is_tentative_until_the_primary_has_it(self):
         primary = self.keyspaces(self.cluster.client(1))["slow"]["primary"]
         writer = primary % 3 + 1
@@ -170,8 +191,6 @@ class Keyspaces(OptimisticTest):
         self.assertEqual(self.read(writer, "state", "slow").body, b"second")
         self.assertEqual(self.cluster.client(writer).ask("GET", path).body, b"first")
 
-
-class Conflicts(OptimisticTest):
     def make(self, key):
         """A version from each node, none of which knew of the others."""
         for node in self.cluster.numbers():
@@ -289,7 +308,7 @@ class Expiry(OptimisticTest):
             self.expect_error(self.read(node, "bad", "expiring"), 404)
 
 
-class Bundles(OptimisticTest):
+class Bundles(PeersTest):
     def export(self, node, keyspace, since="all"):
         # Until what was just written is durable, there is none.
         answer = cluster.wait_for("a bundle", lambda: (
@@ -377,6 +396,14 @@ class Channels(OptimisticTest):
         self.expect_error(self.cluster.client(2).page("slow-channels/nowhere"), 404)
 
 
+class Copies(OptimisticTest):
+    def test_a_second_member_has_every_acknowledged_write(self):
+        for name in ("slow", "slow-channels/copied"):
+            for number in range(10):
+                self.put(3, f"copied/{number}", b"value", name)
+                self.assertIn(200, [self.read(node, f"copied/{number}", name).status for node in (1, 2)])
+
+
 class Restarts(OptimisticTest):
     def test_what_was_written_alone_is_there_after_a_crash(self):
         for number in range(10):
@@ -398,7 +425,7 @@ class Restarts(OptimisticTest):
         through = old % 3 + 1
         self.put(through, "primary/1", b"1", "fast")
         self.cluster.kill(old)
-        # Optimistic keyspaces are written at once, whoever is away.
+        # Optimistic keyspaces accept writes, whoever is away.
         self.put(through, "primary/2", b"2", "fast")
         cluster.wait_for("another primary", lambda: (
             self.keyspaces(self.cluster.client(through))["fast"]["primary"] not in (old, None)))
@@ -411,7 +438,7 @@ class Restarts(OptimisticTest):
                 self.read(node, "primary/2", "fast").body == b"2"))
 
 
-class CommandLine(OptimisticTest):
+class CommandLineTest(OptimisticTest):
     def setUp(self):
         self.scratch = tempfile.mkdtemp(prefix="brusio-process-")
         self.addCleanup(shutil.rmtree, self.scratch, ignore_errors=True)
@@ -429,21 +456,10 @@ class CommandLine(OptimisticTest):
     def endpoint(self, node):
         return ("--endpoint", f"http://127.0.0.1:{self.cluster.http_port(node)}")
 
-    def test_keyspaces_are_made(self):
-        self.run_command(OK, "keyspaces", "create", "made", "--mode", "optimistic", "--retention", "2d",
-                         "--rumor-k", "3", "--anti-entropy", "90s")
-        made = {entry["name"]: entry for entry in self.run_json("keyspaces")["keyspaces"]}["made"]
-        self.assertEqual((made["retention_ms"], made["rumor_k"], made["anti_entropy_ms"], made["rumor_ms"]),
-                         (2 * 24 * HOUR_MS, 3, 90000, 1000))
-        self.run_command(OK, "keyspaces", "create", "made-family", "--mode", "optimistic", "--family", "--signed")
-        lines = {line.split()[0]: line for line in self.run_command(OK, "keyspaces").output.splitlines()}
-        self.assertIn("optimistic,family,signed", lines["made-family"])
-        self.assertIn("2 d", lines["made"])
-        self.run_command(FAILED, "keyspaces", "create", "other", "--retention", "2d")
-        self.run_command(FAILED, "keyspaces", "create", "other", "--mode", "optimistic", "--strategy", "full")
-        self.run_command(FAILED, "keyspaces", "change", "made", "--strategy", "full")
-        self.run_command(USAGE, "keyspaces", "create", "other", "--mode", "optimistic", "--retention", "2")
-        self.run_command(USAGE, "keyspaces", "change", "made", "--retention", "2d")
+
+class CommandLineOfPeers(PeersTest, CommandLineTest):
+    def run_command(self, status, *words, **options):
+        return super().run_command(status, *words, *(() if "--endpoint" in words else self.endpoint(1)), **options)
 
     def test_get_shows_conflicts(self):
         for node in (1, 2):
@@ -471,6 +487,50 @@ class CommandLine(OptimisticTest):
         self.run_command(OK, "put", "cli/strong", "value")
         self.run_command(FAILED, "get", "cli/strong", "--conflicts")
         self.assertNotIn("conflicts", self.run_json("get", "cli/strong"))
+
+    def test_bundles_are_files_or_streams(self):
+        path = os.path.join(self.scratch, "bundle")
+        self.put(1, "cli/bundle", b"value", "slow")
+        export = ("bundle", "export", "--keyspace", "slow", *self.endpoint(1))
+        cluster.wait_for("it is durable", lambda: self.cluster.command(*export, path).status == OK)
+        self.run_json(*export, "--since", "all", path)
+        self.assertEqual(os.stat(path).st_mode & 0o777, 0o600)
+        take = ("bundle", "import", "--keyspace", "slow", *self.endpoint(3))
+        self.assertGreaterEqual(self.run_json(*take, path)["news"], 1)
+        self.assertEqual(self.read(3, "cli/bundle", "slow").body, b"value")
+        with open(path, "rb") as stream:
+            bundle = stream.read()
+        ran = self.run_command(OK, *take, "-", standard_input=bundle)
+        self.assertIn(" 0 of them new", ran.output)
+        streamed = self.run_command(OK, *export, "-").output.encode("utf-8", "surrogateescape")
+        self.assertEqual(self.run_json(*take, "-", standard_input=streamed)["news"], 0)
+        self.run_command(FAILED, *take, "-", standard_input=bundle[:-1])
+        self.run_command(FAILED, *take, os.path.join(self.scratch, "absent"))
+        self.run_command(FAILED, "bundle", "import", "--keyspace", "fast", path)
+        self.run_command(FAILED, *export, "--since", "nobody", path)
+        # There is more than one optimistic keyspace.
+        ran = self.run_command(FAILED, "bundle", "export", path)
+        self.assertIn("slow", ran.errors)
+        self.run_command(USAGE, "bundle")
+        self.run_command(USAGE, "bundle", "export")
+
+
+class CommandLine(CommandLineTest):
+    def test_keyspaces_are_made(self):
+        self.run_command(OK, "keyspaces", "create", "made", "--mode", "optimistic", "--retention", "2d",
+                         "--rumor-k", "3", "--anti-entropy", "90s")
+        made = {entry["name"]: entry for entry in self.run_json("keyspaces")["keyspaces"]}["made"]
+        self.assertEqual((made["retention_ms"], made["rumor_k"], made["anti_entropy_ms"], made["rumor_ms"]),
+                         (2 * 24 * HOUR_MS, 3, 90000, 1000))
+        self.run_command(OK, "keyspaces", "create", "made-family", "--mode", "optimistic", "--family", "--signed")
+        lines = {line.split()[0]: line for line in self.run_command(OK, "keyspaces").output.splitlines()}
+        self.assertIn("optimistic,family,signed", lines["made-family"])
+        self.assertIn("2 d", lines["made"])
+        self.run_command(FAILED, "keyspaces", "create", "other", "--retention", "2d")
+        self.run_command(FAILED, "keyspaces", "create", "other", "--mode", "optimistic", "--strategy", "full")
+        self.run_command(FAILED, "keyspaces", "change", "made", "--strategy", "full")
+        self.run_command(USAGE, "keyspaces", "create", "other", "--mode", "optimistic", "--retention", "2")
+        self.run_command(USAGE, "keyspaces", "change", "made", "--retention", "2d")
 
     def test_a_put_may_have_a_lifetime(self):
         put = ("put", "cli/ttl", "value", *self.endpoint(1))
@@ -508,32 +568,6 @@ class CommandLine(OptimisticTest):
         self.run_command(FAILED, "stability", "default")
         self.run_command(FAILED, "stability", "absent")
         self.run_command(USAGE, "stability")
-
-    def test_bundles_are_files_or_streams(self):
-        path = os.path.join(self.scratch, "bundle")
-        self.put(1, "cli/bundle", b"value", "slow")
-        export = ("bundle", "export", "--keyspace", "slow", *self.endpoint(1))
-        cluster.wait_for("it is durable", lambda: self.cluster.command(*export, path).status == OK)
-        self.run_json(*export, "--since", "all", path)
-        self.assertEqual(os.stat(path).st_mode & 0o777, 0o600)
-        take = ("bundle", "import", "--keyspace", "slow", *self.endpoint(3))
-        self.assertGreaterEqual(self.run_json(*take, path)["news"], 1)
-        self.assertEqual(self.read(3, "cli/bundle", "slow").body, b"value")
-        with open(path, "rb") as stream:
-            bundle = stream.read()
-        ran = self.run_command(OK, *take, "-", standard_input=bundle)
-        self.assertIn(" 0 of them new", ran.output)
-        streamed = self.run_command(OK, *export, "-").output.encode("utf-8", "surrogateescape")
-        self.assertEqual(self.run_json(*take, "-", standard_input=streamed)["news"], 0)
-        self.run_command(FAILED, *take, "-", standard_input=bundle[:-1])
-        self.run_command(FAILED, *take, os.path.join(self.scratch, "absent"))
-        self.run_command(FAILED, "bundle", "import", "--keyspace", "fast", path)
-        self.run_command(FAILED, *export, "--since", "nobody", path)
-        # There is more than one optimistic keyspace.
-        ran = self.run_command(FAILED, "bundle", "export", path)
-        self.assertIn("slow", ran.errors)
-        self.run_command(USAGE, "bundle")
-        self.run_command(USAGE, "bundle", "export")
 
     def test_subscriptions_and_exchanges(self):
         self.assertIn("subscribed to slow-channels/cli",

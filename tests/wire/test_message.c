@@ -251,7 +251,7 @@ TEST(test_message__is_of_optimistic_keyspaces_in_one_section)
     for (unsigned i = 0; i < MESSAGE_KIND_COUNT; i++) {
         enum message_kind kind = (enum message_kind)i;
         bool in_section = (kind >= MESSAGE_PEER_HELLO && kind <= MESSAGE_STABILITY) ||
-                          kind == MESSAGE_BASELINE_FETCH || kind == MESSAGE_SESSION_LEARNED ||
+                          (kind >= MESSAGE_BASELINE_FETCH && kind <= MESSAGE_SESSION_LEARNED) ||
                           (kind >= MESSAGE_PEER_RELEASE && kind <= MESSAGE_DECISION_FETCH);
         assert_int_equal(message_is_optimistic(kind), in_section);
         assert_false(in_section && message_is_urgent(kind));

@@ -118,8 +118,9 @@ static enum err change(struct client *client, const char *keyspace, struct slice
         request->path = (const char *)path.bytes;
         e = client_ask(client, request, &answer, detail);
     }
-    *outcome = (struct kv_outcome){.created = answer.status == 201,
-                                   .is_tentative = answer.state[0] != '\0'};
+    *outcome = (struct kv_outcome){.created = answer.status == 201};
+    if (answer.state[0] != '\0')
+        outcome->state = strcmp(answer.state, "stable") == 0 ? "final" : "tentative";
     memcpy(outcome->etag, answer.etag, sizeof outcome->etag);
     answer_release(&answer);
     buf_release(&path);

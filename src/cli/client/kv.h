@@ -29,7 +29,7 @@ struct kv_condition {
 
 struct kv_outcome {
     bool created;
-    bool is_tentative;         // the primary of a first-wins keyspace has yet to decide the write
+    const char *state;         // static; "tentative" or "final" if first-wins, and otherwise NULL
     char etag[ETAG_BYTES_MAX]; // "" when the server gave none
 };
 

@@ -42,15 +42,17 @@ static void print_put(const struct session *session, const struct kv_outcome *ou
         json_object_set_new(object, "created", json_boolean(outcome->created));
         json_object_set_new(object, "etag",
                             outcome->etag[0] != '\0' ? json_string(outcome->etag) : json_null());
-        if (outcome->is_tentative)
-            json_object_set_new(object, "outcome", json_string("tentative"));
+        if (outcome->state != NULL)
+            json_object_set_new(object, "outcome", json_string(outcome->state));
         output_json(object);
         return;
     }
     printf("%s ", outcome->created ? "created" : "updated");
     output_printable(stdout, key_of(session));
-    if (outcome->etag[0] != '\0')
-        printf("  (%setag %s)", outcome->is_tentative ? "tentative, " : "", outcome->etag);
+    if (outcome->state != NULL)
+        printf("  (%s, etag %s)", outcome->state, outcome->etag);
+    else if (outcome->etag[0] != '\0')
+        printf("  (etag %s)", outcome->etag);
     putchar('\n');
 }
 
@@ -269,15 +271,15 @@ enum exit_code delete_command(struct session *session)
         json_t *object = json_object();
         json_object_set_new(object, "status", json_string("success"));
         output_json_bytes(object, "key", key_of(session));
-        if (outcome.is_tentative)
+        if (outcome.state != NULL)
             json_object_update_new(
-                object, json_pack("{ss,ss}", "etag", outcome.etag, "outcome", "tentative"));
+                object, json_pack("{ss,ss}", "etag", outcome.etag, "outcome", outcome.state));
         output_json(object);
     } else {
         printf("deleted ");
         output_printable(stdout, key_of(session));
-        if (outcome.is_tentative)
-            printf("  (tentative, etag %s)", outcome.etag);
+        if (outcome.state != NULL)
+            printf("  (%s, etag %s)", outcome.state, outcome.etag);
         putchar('\n');
     }
     return session_finish(session);

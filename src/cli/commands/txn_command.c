@@ -129,7 +129,8 @@ static enum exit_code txn_report(struct session *session, json_t *reply)
     }
     enum exit_code code = session_finish(session);
     if (code == EXIT_CODE_OK && members_have(reply, "outcome") &&
-        options_have(&session->options, OPTION_WAIT))
+        (options_have(&session->options, OPTION_WAIT) ||
+         slice_equal(members_slice(reply, "outcome"), slice_of_text("rejected"))))
         code = outcome_exit_code(reply);
     if (code != EXIT_CODE_OK || json_is_true(json_object_get(reply, "succeeded")))
         return code;

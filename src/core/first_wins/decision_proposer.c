@@ -257,8 +257,10 @@ static void make_batch(struct gossip *gossip, struct replica *replica, struct bu
         buf_clear(&replica->expiring);
     }
     proposer->has_markers = out->length > 0 || error != ERR_OK;
-    if (!proposer->has_markers)
+    if (!proposer->has_markers) {
+        proposer->is_awaited &= proposer->batches.is_in_round;
         error = decision_batch_make(&proposer->batches, space, &proposer->settled, out);
+    }
     if (error != ERR_OK) {
         decision_batches_release(&proposer->batches);
         buf_clear(out);
@@ -305,7 +307,7 @@ static void propose(struct gossip *gossip, struct replica *replica)
         enter_phase(proposer, DECISION_ACCEPTING);
     }
     replica->decisions->wake_us =
-        can_decide && proposer->batches.is_in_round
+        can_decide && (proposer->batches.is_in_round || proposer->is_awaited)
             ? gossip->now_us
             : pace_jittered_us(gossip, next_pause_ms(replica, can_decide));
 }

@@ -1,7 +1,6 @@
 #include "core/first_wins/transactions.h"
 
-#include "base/check.h"
-#include "core/gossip/deferred.h"
+#include "core/gossip/write_replies.h"
 #include "core/space/transaction.h"
 #include "model/conditional_codec.h"
 #include "model/value_type.h"
@@ -10,7 +9,8 @@ struct run {
     struct space *space;
     enum space_view view;
     uint64_t begin_ms; // TTLs count from this time
-    uint64_t failure;  // 0, or 1 + the index of the first condition that failed
+    bool has_conditions;
+    uint64_t failure; // 0, or 1 + the index of the first condition that failed
     struct transaction_part parts[FIRST_WINS_TRANSACTION_KEYS_MAX];
     uint32_t part_count;
     struct buf value;   // of the last read
@@ -86,6 +86,7 @@ static enum err run_step(struct run *run, const struct conditional_step *step, u
     if (error != ERR_OK)
         return error;
     if (step->kind < STEP_GET) {
+        run->has_conditions = true;
         run->failure = holds(step, &result) ? run->failure : number;
         return ERR_OK;
     }
@@ -147,8 +148,8 @@ static void encode_reply(const struct run *run, struct stamp version, struct buf
     }
 }
 
-static enum err write_parts(struct gossip *gossip, struct effects *effects, struct replica *replica,
-                            struct run *run, struct stamp *version)
+static enum err write_parts(const struct gossip *gossip, struct effects *effects, struct run *run,
+                            struct space_written *out)
 {
     struct space_written written;
     // A stored write must not fail for lack of room for its reply.
@@ -156,11 +157,9 @@ static enum err write_parts(struct gossip *gossip, struct effects *effects, stru
     if (run->value.length > GOSSIP_LATE_BYTES_MAX - gossip->reply_bytes)
         return ERR_BUSY;
     enum err error = transaction_write(run->space, effects, run->parts, run->part_count, &written);
-    if (error != ERR_OK)
-        return error == ERR_NOT_FOUND ? ERR_OK : error;
-    deferred_written(gossip, effects, replica, &written);
-    *version = written.stamp;
-    return ERR_OK;
+    if (error == ERR_OK)
+        *out = written;
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
 }
 
 void transactions_answer(struct gossip *gossip, struct effects *effects, struct replica *replica,
@@ -169,6 +168,7 @@ void transactions_answer(struct gossip *gossip, struct effects *effects, struct 
     struct run run = {.space = &replica->space,
                       .view = request->only_stable ? SPACE_STABLE : SPACE_LATEST,
                       .begin_ms = clocks_begin_ms(&gossip->clocks, gossip->now_us)};
+    struct space_written written = {0};
     struct slice idempotency_key;
     struct cursor steps = conditional_steps(request->value, &idempotency_key);
     buf_init(&run.value, SIZE_MAX / 2);
@@ -178,7 +178,8 @@ void transactions_answer(struct gossip *gossip, struct effects *effects, struct 
     if (reply.error == ERR_OK && run.part_count > 0)
         reply.error = add_conditions(&run, steps);
     if (reply.error == ERR_OK && run.part_count > 0)
-        reply.error = write_parts(gossip, effects, replica, &run, &reply.stamp);
+        reply.error = write_parts(gossip, effects, &run, &written);
+    reply.stamp = written.stamp;
     if (reply.error == ERR_OK) {
         encode_reply(&run, reply.stamp, &run.value);
         reply.value = buf_slice(&run.value);
@@ -186,8 +187,9 @@ void transactions_answer(struct gossip *gossip, struct effects *effects, struct 
     if (stamp_is_zero(reply.stamp)) {
         effects_reply(effects, handle, &reply);
     } else {
-        enum err error = deferred_value(gossip, effects, handle, &reply);
-        CHECK(error == ERR_OK);
+        enum outcome_wait wait = run.has_conditions ? request->outcome_wait : OUTCOME_WAIT_NEVER;
+        write_replies_add(gossip, effects, replica,
+                          &(struct stored_write){handle, &reply, &written, run.parts[0].key, wait});
     }
     buf_release(&run.value);
     buf_release(&run.results);

@@ -3,6 +3,7 @@
 #include "core/gossip/deferred.h"
 #include "core/gossip/pace.h"
 #include "core/gossip/upkeep.h"
+#include "core/gossip/write_replies.h"
 #include "core/space/space_damage.h"
 
 // A page ends past so much.
@@ -148,6 +149,12 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
             return;
         }
     }
+    bool is_conditional = replica->space.setting.is_first_wins && write.condition != CONDITION_NONE;
+    enum outcome_wait outcome_wait = is_conditional ? request->outcome_wait : OUTCOME_WAIT_NEVER;
+    if (outcome_wait == OUTCOME_WAIT_ALWAYS && !write_replies_expect_outcome(gossip, replica)) {
+        effects_reply(effects, handle, &(struct reply){.error = ERR_CUT_OFF});
+        return;
+    }
     enum err error =
         request->item.dismisses
             ? space_dismiss(&replica->space, effects, write.key, write.expected, &written)
@@ -158,8 +165,8 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
         return;
     }
     upkeep_on_write(effects, replica);
-    deferred_written(gossip, effects, replica, &written);
-    deferred_reply(gossip, effects, handle, &reply);
+    write_replies_add(gossip, effects, replica,
+                      &(struct stored_write){handle, &reply, &written, write.key, outcome_wait});
 }
 
 static enum err append_operation(struct replica *replica, const struct gathered *gathered,

@@ -1,22 +1,28 @@
 #include "core/gossip/deferred.h"
 
 #include "base/check.h"
+#include "core/gossip/pace.h"
 
 #include <stdlib.h>
+
+enum deferred_kind { DEFERRED_REPLY, DEFERRED_NEWS, DEFERRED_COPY_ACK };
 
 struct deferred {
     struct list link;
     uint64_t token;
-    uint64_t space; // keyspace id of a new operation to announce; 0 if this entry is a reply
+    enum deferred_kind kind;
+    uint64_t space; // of the new operation `dot`
     struct dot dot;
-    uint64_t handle;
+    uint64_t peer;   // of an acknowledgment
+    uint64_t handle; // of the request, or the number of the copy
     struct reply reply;
     uint8_t *value; // owned copy of the reply's value, or NULL
 };
 
 bool deferred_is_busy(const struct gossip *gossip)
 {
-    return gossip->reply_count >= GOSSIP_REPLIES_MAX ||
+    return gossip->reply_count + gossip->write_replies.count >= GOSSIP_REPLIES_MAX ||
+           gossip->write_replies.bytes > OVERLAY_BYTES_MAX ||
            overlay_bytes(&gossip->overlay) > OVERLAY_BYTES_MAX / 2;
 }
 
@@ -37,13 +43,14 @@ static void add(struct gossip *gossip, struct effects *effects, const struct def
 void deferred_reply(struct gossip *gossip, struct effects *effects, uint64_t handle,
                     const struct reply *reply)
 {
-    add(gossip, effects, &(struct deferred){.handle = handle, .reply = *reply});
+    add(gossip, effects,
+        &(struct deferred){.kind = DEFERRED_REPLY, .handle = handle, .reply = *reply});
 }
 
 enum err deferred_value(struct gossip *gossip, struct effects *effects, uint64_t handle,
                         const struct reply *reply)
 {
-    struct deferred entry = {.handle = handle, .reply = *reply};
+    struct deferred entry = {.kind = DEFERRED_REPLY, .handle = handle, .reply = *reply};
     if (reply->value.length > GOSSIP_LATE_BYTES_MAX - gossip->reply_bytes)
         return ERR_BUSY;
     entry.value = memory_copy(reply->value.bytes, reply->value.length);
@@ -55,7 +62,15 @@ enum err deferred_value(struct gossip *gossip, struct effects *effects, uint64_t
 void deferred_news(struct gossip *gossip, struct effects *effects, const struct replica *replica,
                    struct dot news)
 {
-    add(gossip, effects, &(struct deferred){.space = replica->space.id, .dot = news});
+    add(gossip, effects,
+        &(struct deferred){.kind = DEFERRED_NEWS, .space = replica->space.id, .dot = news});
+}
+
+void deferred_copy_ack(struct gossip *gossip, struct effects *effects, uint64_t peer,
+                       uint64_t number)
+{
+    add(gossip, effects,
+        &(struct deferred){.kind = DEFERRED_COPY_ACK, .peer = peer, .handle = number});
 }
 
 void deferred_written(struct gossip *gossip, struct effects *effects, const struct replica *replica,
@@ -76,6 +91,14 @@ static void drop_first(struct gossip *gossip)
     free(entry);
 }
 
+static void send_copy_ack(struct gossip *gossip, struct effects *effects,
+                          const struct deferred *entry)
+{
+    struct message ack = {.kind = MESSAGE_WRITE_COPY_ACK,
+                          .write_copy_ack = {.number = entry->handle, .is_stored = true}};
+    pace_send(gossip, effects, entry->peer, &ack);
+}
+
 void deferred_on_durable(struct gossip *gossip, struct effects *effects, uint64_t token)
 {
     while (!list_empty(&gossip->replies)) {
@@ -83,8 +106,10 @@ void deferred_on_durable(struct gossip *gossip, struct effects *effects, uint64_
         if (entry->token > token)
             return;
         struct replica *replica = replica_find(gossip, entry->space);
-        if (entry->space == 0)
+        if (entry->kind == DEFERRED_REPLY)
             effects_reply(effects, entry->handle, &entry->reply);
+        else if (entry->kind == DEFERRED_COPY_ACK)
+            send_copy_ack(gossip, effects, entry);
         else if (replica != NULL)
             replica_heat(gossip, replica, entry->dot);
         drop_first(gossip);

@@ -12,6 +12,10 @@ bool deferred_is_busy(const struct gossip *gossip);
 void deferred_news(struct gossip *gossip, struct effects *effects, const struct replica *replica,
                    struct dot news);
 
+// Acknowledges a WRITE_COPY of `peer` once all writes so far are durable.
+void deferred_copy_ack(struct gossip *gossip, struct effects *effects, uint64_t peer,
+                       uint64_t number);
+
 // Calls deferred_news for every operation of a write.
 void deferred_written(struct gossip *gossip, struct effects *effects, const struct replica *replica,
                       const struct space_written *written);

@@ -138,6 +138,17 @@ void replica_wake_for(struct gossip *gossip, const struct replica *replica)
         gossip->wake_us = at_us;
 }
 
+void replica_decide_now(struct gossip *gossip, struct replica *replica)
+{
+    struct decision_state *state = replica->decisions;
+    if (state == NULL || !replica->primary.is_self)
+        return;
+    state->proposer.is_awaited = true;
+    if (state->proposer.phase == DECISION_READY)
+        state->wake_us = gossip->now_us;
+    replica_wake_for(gossip, replica);
+}
+
 void replica_heat(struct gossip *gossip, struct replica *replica, struct dot dot)
 {
     rumor_heat(&replica->rumor, dot);

@@ -105,6 +105,7 @@ struct replica {
     struct buf expiring;      // keys that a sweep has met with versions that expire: counted, each
     struct replica_primary primary;
     struct decision_state *decisions; // owned; NULL unless the keyspace is first-wins
+    uint64_t overdue_until_us;        // no write waits for its outcome until then (rule R53)
     // the newest record that was taken, without its baselines; empty without one
     struct buf stability;
     struct stamp stability_number; // its number
@@ -155,6 +156,9 @@ uint64_t replica_wake_us(const struct replica *replica);
 
 // Whether next_stability_us is a time to wake.
 bool replica_stability_is_due(const struct replica *replica);
+
+// On the primary of a first-wins keyspace, starts the next round of decisions without a pause.
+void replica_decide_now(struct gossip *gossip, struct replica *replica);
 
 // The operation is told of from now on.
 void replica_heat(struct gossip *gossip, struct replica *replica, struct dot dot);

@@ -178,20 +178,23 @@ void rumors_on_answer(struct gossip *gossip, struct effects *effects, struct rep
     send_operations(gossip, effects, replica, peer);
 }
 
-void rumors_on_operations(struct gossip *gossip, struct effects *effects, struct replica *replica,
-                          const struct message_rumor_operations *operations)
+bool rumors_apply(struct gossip *gossip, struct effects *effects, struct replica *replica,
+                  struct slice operations)
 {
-    struct cursor in = cursor_of(operations->operations);
-    enum space_outcome outcome = SPACE_KNOWN;
-    // After an invalid operation, the rest of the message is ignored.
-    while (cursor_left(&in) > 0 && outcome != SPACE_BAD) {
+    bool has_all = true;
+    for (struct cursor in = cursor_of(operations); cursor_left(&in) > 0;) {
         struct operation operation;
         enum operation_form form;
         operation_decode(&in, replica->space.id, &operation, &form);
-        if (in.failed)
-            return;
-        outcome = space_apply(&replica->space, effects, &operation, form, SPACE_FROM_RUMOR);
+        enum space_outcome outcome =
+            in.failed ? SPACE_BAD
+                      : space_apply(&replica->space, effects, &operation, form, SPACE_FROM_RUMOR);
+        // After an invalid operation, the rest of the message is ignored.
+        if (outcome == SPACE_BAD)
+            return false;
         if (outcome == SPACE_NEWS)
             replica_heat(gossip, replica, operation.dot);
+        has_all &= outcome != SPACE_REFUSED;
     }
+    return has_all;
 }

@@ -19,7 +19,8 @@ void rumors_on_offer(struct gossip *gossip, struct effects *effects, struct repl
 void rumors_on_answer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                       uint64_t peer, const struct message_rumor_answer *answer);
 
-void rumors_on_operations(struct gossip *gossip, struct effects *effects, struct replica *replica,
-                          const struct message_rumor_operations *operations);
+// Applies encoded operations and spreads the new ones. Returns whether the replica has them all.
+bool rumors_apply(struct gossip *gossip, struct effects *effects, struct replica *replica,
+                  struct slice operations);
 
 #endif

@@ -55,6 +55,17 @@ struct gossip_asked {
     uint64_t until_us;
 };
 
+// The replies that wait for another node (write_replies.h). Both lists are ordered by number.
+struct write_replies {
+    struct list syncing; // their writes are not durable here yet
+    struct list sent;
+    uint32_t count;
+    size_t bytes;
+    uint64_t last_number;
+    node_id last_recipient; // the member that has stored the last copy
+    uint64_t wake_us;
+};
+
 struct gossip {
     struct gossip_config config;
     const struct store *store; // the data store; the caller owns it
@@ -76,6 +87,10 @@ struct gossip {
     struct list replies; // replies and rumors that wait for durability (deferred.h)
     uint32_t reply_count;
     size_t reply_bytes; // total size of the exported bundles queued in `replies`
+    struct write_replies write_replies;
+    // The members that this one cannot reach, or whose disks are full. The caller sets this before
+    // a tick.
+    node_set unavailable_members;
     struct peers peers;
     struct sync_table *syncs; // owned; NULL unless this node is a member (sync_table.h)
     struct decision_floor floor;

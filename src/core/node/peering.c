@@ -537,7 +537,8 @@ void peering_tick(struct peering *peering, struct effects *effects, bool full)
 {
     // A member without a replica must still ask its peers which channels exist.
     bool seeks_channels = !peering->roams && peering->agreement->map.optimistic_count > 0;
-    if (list_empty(&peering->gossip.replicas) && !seeks_channels)
+    if (list_empty(&peering->gossip.replicas) && !seeks_channels &&
+        peering->gossip.write_replies.count == 0)
         return;
     begin(peering, effects);
     if (peering->gossip.room_low && !full)

@@ -16,6 +16,9 @@
 #include "core/gossip/sessions.h"
 #include "core/gossip/sync_table.h"
 #include "core/gossip/upkeep.h"
+#include "core/gossip/write_copies.h"
+#include "core/gossip/write_replies.h"
+#include "core/space/outcome.h"
 
 #include <stdlib.h>
 
@@ -34,6 +37,11 @@ static void on_change(void *context, struct space *space, struct slice key)
     feed_add(&gossip->feed, space->id, key);
     gossip->has_new_deletions |=
         space->setting.has_owner && control_key_kind(key) == CONTROL_DELETION;
+    struct replica *replica = space->setting.is_first_wins && outcome_key_is_reserved(key)
+                                  ? replica_find(gossip, space->id)
+                                  : NULL;
+    if (replica != NULL)
+        write_replies_on_decision(gossip, replica);
 }
 
 static void set_clocks(struct gossip *gossip, struct replica *replica)
@@ -186,6 +194,7 @@ void gossip_init(struct gossip *gossip, const struct gossip_config *config,
     table_init(&gossip->replicas_by_name);
     list_init(&gossip->sessions);
     list_init(&gossip->replies);
+    write_replies_init(gossip);
     list_init(&gossip->carried);
     rng_init(&gossip->rng, config->seed);
     peers_init(&gossip->peers, config->self, config->peers_max, rng_u64(&gossip->rng));
@@ -204,6 +213,7 @@ void gossip_release(struct gossip *gossip)
     table_release(&gossip->replicas_by_id);
     table_release(&gossip->replicas_by_name);
     deferred_release(gossip);
+    write_replies_release(gossip);
     peers_release(&gossip->peers);
     sync_table_release(gossip);
     recent_release(&gossip->feed);
@@ -239,6 +249,8 @@ static void end_step(struct gossip *gossip, struct effects *effects)
     if (gossip->session_count > 0)
         wake_at(gossip, effects,
                 gossip->now_us + (gossip->world.allowance_bytes > 0 ? IDLE_US : PACED_US));
+    if (gossip->write_replies.count > 0)
+        wake_at(gossip, effects, gossip->write_replies.wake_us);
     if (bundles_are_due(gossip))
         wake_at(gossip, effects, gossip->now_us);
     gossip->effects = NULL;
@@ -296,6 +308,7 @@ void gossip_tick(struct gossip *gossip, struct effects *effects)
     bundles_tick(gossip, effects);
     tell_room(gossip);
     tick_replicas(gossip, effects);
+    write_replies_tick(gossip, effects);
     handover_tick(gossip, effects);
     end_step(gossip, effects);
 }
@@ -312,6 +325,7 @@ void gossip_on_durable(struct gossip *gossip, struct effects *effects, uint64_t 
     pace_begin_step(gossip, effects);
     overlay_on_durable(&gossip->overlay, token);
     deferred_on_durable(gossip, effects, token);
+    write_replies_on_durable(gossip, effects);
     for (struct list *at = gossip->sessions.next; at != &gossip->sessions; at = at->next)
         session_on_durable(LIST_ITEM(at, struct session, link), effects, token);
     for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
@@ -329,8 +343,7 @@ bool gossip_takes(enum message_kind kind)
     return message_is_optimistic(kind);
 }
 
-// Returns the id of the keyspace that a message refers to, or 0 for a hello (peer discovery)
-// message.
+// Returns the id of the keyspace that a message refers to, or 0 if the message needs no replica.
 static uint64_t space_of(const struct message *message)
 {
     switch (message->kind) {
@@ -382,7 +395,7 @@ static void on_replica_message(struct gossip *gossip, struct effects *effects,
             sessions_offer_changes(gossip, effects, peer);
         break;
     case MESSAGE_RUMOR_OPERATIONS:
-        rumors_on_operations(gossip, effects, replica, &message->rumor_operations);
+        (void)rumors_apply(gossip, effects, replica, message->rumor_operations.operations);
         // Rumors omit superseded operations, so they may never complete a checkpoint (rule R42).
         if (checkpoint_is_awaited(&replica->space))
             (void)sessions_exchange(gossip, effects, replica->space.id, peer, false);
@@ -421,6 +434,10 @@ void gossip_on_message(struct gossip *gossip, struct effects *effects, uint64_t 
     struct replica *replica = replica_find(gossip, space_of(message));
     if (message->kind == MESSAGE_PEER_HELLO)
         hello_on_message(gossip, effects, from, &message->peer_hello);
+    else if (message->kind == MESSAGE_WRITE_COPY)
+        write_copies_on_message(gossip, effects, from, &message->write_copy);
+    else if (message->kind == MESSAGE_WRITE_COPY_ACK)
+        write_replies_on_ack(gossip, effects, from, &message->write_copy_ack);
     else if (replica != NULL)
         on_replica_message(gossip, effects, replica, from, message);
     if (replica != NULL && gossip->is_catching_up)

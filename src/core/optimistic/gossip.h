@@ -3,11 +3,12 @@
 // operations that the keyspace's primary has confirmed.
 //
 // Guarantees
-//  1. A write is acknowledged as soon as it is durable locally. It never waits for another peer.
+//  1. A write is acknowledged only when it is durable locally. Any wait for another node has a time
+//     limit (write_replies.h).
 //  2. Peers that communicate occasionally, directly or through others, converge to the same
 //     contents (docs/internals/optimistic).
 //  3. Outgoing traffic is limited to GOSSIP_SESSIONS_MAX sessions and the configured bytes per
-//     second.
+//     second. The copies for which clients wait count against that rate, but are not delayed.
 //
 // Invariants
 //  1. Every session belongs to a replica in the replica list.
@@ -83,8 +84,8 @@ void gossip_on_durable(struct gossip *gossip, struct effects *effects, uint64_t 
 // version numbers.
 //
 // In addition to the errors of request_check and space.h, the reply can be ERR_NOT_FOUND (no such
-// replica, or the `since` peer is unknown), ERR_BUSY (too many pending writes) or ERR_UNAVAILABLE
-// (no peer to exchange with).
+// replica, or the `since` peer is unknown), ERR_BUSY (too many pending writes), ERR_UNAVAILABLE
+// (no peer to exchange with) or ERR_CUT_OFF (OUTCOME_WAIT_ALWAYS, and no outcome is expected).
 void gossip_request(struct gossip *gossip, struct effects *effects, uint64_t handle, uint64_t id,
                     const struct request *request);
 

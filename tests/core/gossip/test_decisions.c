@@ -71,6 +71,107 @@ static void reconnect(struct gossip_bench *bench, unsigned peer)
     assert_true(gossip_bench_all_equal(bench));
 }
 
+// --- replies that wait (rules R52 and R53)
+
+static int set_up_waiting(void **state)
+{
+    set_up(state);
+    struct gossip_bench *bench = *state;
+    for (unsigned i = 0; i < 2; i++) {
+        bench->maps[i].level = LEVEL_KNOWN;
+        bench->maps[i].lease_ms = LEASE_MS_DEFAULT;
+    }
+    for (unsigned peer = A; peer < PEERS; peer++)
+        bench->peers[peer].effects.level = LEVEL_KNOWN;
+    return 0;
+}
+
+static void expect_reply_after(struct gossip_bench *bench, size_t reply, uint64_t pass_us,
+                               enum err error)
+{
+    gossip_bench_run(bench, pass_us);
+    assert_int_equal(bench->replies[reply].error, error);
+}
+
+TEST_WITH(test_decisions__a_member_waits_until_a_second_one_has_synced, set_up_waiting, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    bench->peers[A].holds = bench->peers[C].holds = true;
+    size_t reply = gossip_bench_put(bench, B, SEAT, "Anna");
+    expect_reply_after(bench, reply, 500 * MS, ERR_COUNT);
+    gossip_bench_sync(bench, A);
+    expect_reply_after(bench, reply, 50 * MS, ERR_OK);
+}
+
+TEST_WITH(test_decisions__a_refused_copy_goes_to_another_member, set_up_waiting, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    gossip_bench_space(bench, C)->room_low = true;
+    expect_reply_after(bench, gossip_bench_put(bench, B, SEAT, "Anna"), 150 * MS, ERR_OK);
+    assert_string_equal(gossip_bench_read(bench, A, SEAT), "Anna");
+}
+
+TEST_WITH(test_decisions__a_lone_member_waits_for_at_most_a_lease, set_up_waiting, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    gossip_bench_isolate(bench, B, true);
+    size_t reply = gossip_bench_put(bench, B, SEAT, "Anna");
+    expect_reply_after(bench, reply, 900 * MS, ERR_COUNT);
+    expect_reply_after(bench, reply, 200 * MS, ERR_OK);
+    gossip_bench_core(bench, B)->unavailable_members = node_bit(A + 1) | node_bit(C + 1);
+    expect_reply_after(bench, gossip_bench_put(bench, B, SEAT, "Bruno"), 50 * MS, ERR_OK);
+}
+
+TEST_WITH(test_decisions__a_roaming_peer_waits_for_no_copy, set_up_waiting, tear_down)
+{
+    gossip_bench_isolate(*state, VAN, true);
+    expect_reply_after(*state, gossip_bench_put(*state, VAN, SEAT, "Anna"), 50 * MS, ERR_OK);
+}
+
+static size_t book(struct gossip_bench *bench, unsigned peer, const char *key,
+                   enum outcome_wait wait)
+{
+    const struct request request = {.kind = REQUEST_PUT,
+                                    .key = slice_of_text(key),
+                                    .value = slice_of_text("booked"),
+                                    .outcome_wait = wait,
+                                    .item.condition = CONDITION_ABSENT};
+    return gossip_bench_ask(bench, peer, &request);
+}
+
+TEST_WITH(test_decisions__one_of_four_bookings_succeeds_at_once, set_up_waiting, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    size_t replies[PEERS];
+    gossip_bench_replica(bench, A)->setting.stability_ms = 60000;
+    gossip_bench_run(bench, SETTLE_US);
+    for (unsigned peer = A; peer < PEERS; peer++)
+        replies[peer] = book(bench, peer, SEAT, OUTCOME_WAIT_IF_CONNECTED);
+    expect_reply_after(bench, replies[A], SECOND, ERR_OK);
+    assert_true(bench->replies[replies[A]].is_stable);
+    for (unsigned peer = B; peer < PEERS; peer++) {
+        const struct gossip_bench_reply *reply = &bench->replies[replies[peer]];
+        assert_int_equal(reply->error, ERR_MISMATCH);
+        assert_int_equal(stamp_compare(reply->stamp, bench->replies[replies[A]].stamp), 0);
+    }
+}
+
+TEST_WITH(test_decisions__only_the_first_offline_booking_waits, set_up_waiting, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    gossip_bench_isolate(bench, VAN, true);
+    size_t first = book(bench, VAN, "1A", OUTCOME_WAIT_IF_CONNECTED);
+    expect_reply_after(bench, first, 1100 * MS, ERR_OK);
+    assert_false(bench->replies[first].is_stable);
+    expect_reply_after(bench, book(bench, VAN, "2B", OUTCOME_WAIT_IF_CONNECTED), 50 * MS, ERR_OK);
+    expect_reply_after(bench, book(bench, VAN, "3C", OUTCOME_WAIT_ALWAYS), 0, ERR_CUT_OFF);
+    gossip_bench_isolate(bench, VAN, false);
+    gossip_bench_run(bench, 20 * SECOND);
+    size_t last = book(bench, VAN, "3C", OUTCOME_WAIT_ALWAYS);
+    expect_reply_after(bench, last, SECOND, ERR_OK);
+    assert_true(bench->replies[last].is_stable);
+}
+
 // --- outcomes
 
 TEST_WITH(test_decisions__two_cancellations_do_not_conflict, set_up, tear_down)

@@ -42,6 +42,7 @@ struct decision_proposer {
     uint32_t attempts;   // in this phase
     struct decision_batches batches;
     uint64_t short_pause_ms;  // between rounds while a device empties its queue, or 0
+    bool is_awaited;          // a client waits for a write that the current round may miss
     bool has_markers;         // the last batch was one of decision_batch_expire
     struct knowledge settled; // the operations that may become stable
 };

@@ -1,4 +1,4 @@
-// Keys and values of optimistic keyspaces: read and written at this node, at once, with the
+// Keys and values of optimistic keyspaces: read and written at this node, with the
 // versions that are in conflict.
 #include "base/hash.h"
 #include "core/space/outcome.h"
@@ -172,12 +172,12 @@ void ask_optimistic_get(struct exchange *exchange, struct request *request)
 // --- writing
 
 // The client needs the version to ask for the write's outcome.
-static void mark_if_tentative(struct exchange *exchange, const struct reply *reply)
+static void mark_state(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error != ERR_OK || !target_is_first_wins(exchange))
         return;
     exchange->answer.tag = reply->stamp;
-    exchange->answer.state = state_name(false);
+    exchange->answer.state = state_name(reply->is_stable);
 }
 
 static void fail_write(struct exchange *exchange, const struct reply *reply)
@@ -215,7 +215,7 @@ static void respond_put(struct exchange *exchange, const struct reply *reply)
     }
     exchange_empty(exchange, reply->existed ? 204 : 201);
     exchange->answer.tag = reply->stamp;
-    mark_if_tentative(exchange, reply);
+    mark_state(exchange, reply);
 }
 
 static void respond_delete(struct exchange *exchange, const struct reply *reply)
@@ -226,7 +226,7 @@ static void respond_delete(struct exchange *exchange, const struct reply *reply)
         fail_write(exchange, reply);
     else
         exchange_empty(exchange, 204);
-    mark_if_tentative(exchange, reply);
+    mark_state(exchange, reply);
 }
 
 void ask_optimistic_write(struct exchange *exchange, struct request *request)
@@ -249,5 +249,6 @@ void ask_optimistic_write(struct exchange *exchange, struct request *request)
     if (!lifetime_take(exchange, request, &ttl_ms))
         return;
     request->item.expiry_ms = ttl_ms != 0 ? host_utc_ms(exchange->front->host) + ttl_ms : 0;
+    request->outcome_wait = OUTCOME_WAIT_IF_CONNECTED;
     conditions_ask(exchange, request, request->kind == REQUEST_PUT ? respond_put : respond_delete);
 }

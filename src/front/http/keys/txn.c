@@ -37,19 +37,27 @@ static void append_result(struct buf *out, const struct step_result *result)
     json_append_raw(out, "}");
 }
 
-static void render(struct buf *out, const struct reply *reply, bool is_tentative)
+static const char *outcome_name(const struct reply *reply)
+{
+    if (reply->error == ERR_MISMATCH)
+        return "rejected";
+    return reply->is_stable ? "final" : "tentative";
+}
+
+static void render(struct buf *out, const struct reply *reply, bool has_outcome)
 {
     struct cursor in = cursor_of(reply->value);
     struct step_result result;
     uint64_t failure = cursor_varint(&in);
     buf_append_format(out, "{\"status\":\"success\",\"succeeded\":%s",
-                      failure == 0 ? "true" : "false");
+                      failure == 0 && reply->error == ERR_OK ? "true" : "false");
     if (failure != 0)
         buf_append_format(out, ",\"failed_condition\":%" PRIu64, failure - 1);
-    if (is_tentative) {
+    if (has_outcome) {
         char version[STAMP_TEXT_BYTES];
         stamp_format(reply->stamp, version);
-        buf_append_format(out, ",\"version\":\"%s\",\"outcome\":\"tentative\"", version);
+        buf_append_format(out, ",\"version\":\"%s\",\"outcome\":\"%s\"", version,
+                          outcome_name(reply));
     }
     json_append_raw(out, ",\"results\":[");
     for (bool is_first = true; step_result_next(&in, &result); is_first = false) {
@@ -105,7 +113,8 @@ static void respond_txn_read(struct exchange *exchange, const struct reply *repl
 // because the worker can fail with "busy", and a committed write must not be reported as failed.
 static void respond_txn_write(struct exchange *exchange, const struct reply *reply)
 {
-    if (reply->error != ERR_OK)
+    bool is_rejected = reply->error == ERR_MISMATCH && target_is_first_wins(exchange);
+    if (reply->error != ERR_OK && !is_rejected)
         fail_transaction(exchange, reply);
     else
         render(exchange_json(exchange, 200, reply->value.length), reply,
@@ -142,6 +151,7 @@ static bool prepare_first_wins(struct exchange *exchange, const json_t *body,
 {
     struct slice view = members_slice(body, "view");
     bool writes = request->run.for_primary;
+    request->outcome_wait = OUTCOME_WAIT_IF_CONNECTED;
     request->only_stable = slice_equal(view, slice_of_text("stable"));
     if (members_have(body, "view") && !request->only_stable &&
         !slice_equal(view, slice_of_text("latest")))

@@ -25,7 +25,7 @@ static const struct map_keyspace *keyspace_of(const struct client *client)
     return cluster_map_keyspace(host_map(client->resp->host), client_keyspace_id(client));
 }
 
-// An optimistic write waits for no replica, so only this node is known to have it.
+// An optimistic write may get no second copy in time, so only this node is known to have it.
 static node_set nodes_with_writes(const struct client *client)
 {
     const struct map_keyspace *keyspace = keyspace_of(client);

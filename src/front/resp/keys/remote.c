@@ -15,7 +15,6 @@ struct remote {
     struct slice program;
     struct slice resolved;
     client_respond *respond;
-    bool is_optimistic;
     struct remote_view view;
     size_t next; // the next key to read
     size_t base; // index of the first key in the current round of concurrent reads
@@ -121,11 +120,44 @@ static void finish(struct client *client, enum err error)
 
 static void read_keys(struct client *client);
 
+static bool is_first_wins(const struct client *client, uint32_t keyspace)
+{
+    const struct optimistic_keyspace *optimistic =
+        cluster_map_optimistic(host_map(client->resp->host), keyspace);
+    return optimistic != NULL && optimistic->is_first_wins;
+}
+
+// The Redis protocol cannot call a write tentative, so a conditional one succeeds only if it is
+// final. Returns whether the command has failed for lack of an outcome.
+static bool fail_without_outcome(struct client *client, const struct reply *reply)
+{
+    struct remote *remote = client->task.work;
+    bool is_tentative = reply->error == ERR_OK && !reply->is_stable;
+    if (remote->view.count == 0 || !is_first_wins(client, remote->view.keyspace) ||
+        (!is_tentative && reply->error != ERR_CUT_OFF))
+        return false;
+    buf_clear(&remote->results.bytes);
+    size_t start = result_begin(&remote->results.bytes);
+    if (is_tentative)
+        writer_error(&remote->results,
+                     "ERR the primary has not decided this conditional write in time, and it may "
+                     "still take effect: read the key before you retry");
+    else
+        writer_error(&remote->results,
+                     "CLUSTERDOWN no primary can decide this conditional write, so nothing was "
+                     "written: retry later, or write tentatively over HTTP");
+    result_end(&remote->results.bytes, start, &(struct result){.kind = RESULT_REPLY});
+    finish(client, ERR_OK);
+    return true;
+}
+
 static void respond_commit(struct client *client, unsigned place, const struct reply *reply)
 {
     struct remote *remote = client->task.work;
     bool is_conflict = reply->error == ERR_MISMATCH || reply->error == ERR_NOT_FOUND;
     (void)place;
+    if (fail_without_outcome(client, reply))
+        return;
     if (!is_conflict || remote->view.count == 0) {
         finish(client, reply->error);
     } else if (resp_now_us(client->resp) - remote->began_us > CONFLICTS_US_MAX) {
@@ -144,6 +176,7 @@ static void submit_write(struct client *client)
     struct request request = *remote->view.write;
     if (remote->view.count > 0)
         request.item.condition = remote->view.keys[0].exists ? CONDITION_PRESENT : CONDITION_ABSENT;
+    request.outcome_wait = OUTCOME_WAIT_ALWAYS;
     client_ask(client, 0, &request, respond_commit);
 }
 
@@ -221,8 +254,6 @@ void remote_run(struct client *client, uint32_t keyspace, struct slice program,
     *remote = (struct remote){.program = program,
                               .resolved = resolved,
                               .respond = respond,
-                              .is_optimistic =
-                                  keyspace_mode(host_map(resp->host), keyspace) == MODE_OPTIMISTIC,
                               .began_us = resp_now_us(resp)};
     remote_view_init(&remote->view, keyspace);
     writer_init(&remote->results);
