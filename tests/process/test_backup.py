@@ -8,6 +8,9 @@ import tempfile
 from typing import Any
 
 import cluster
+import daemons
+import ports
+import reverse_proxy
 from test_endpoints import Stand
 
 KEYS = 400
@@ -108,6 +111,38 @@ class Backup(cluster.ClusterTest):
         finally:
             writers.stop()
         self.assertEqual(failures, [])
+
+    def test_a_backup_of_shards_fails_if_a_node_cannot_be_paused(self) -> None:
+        nodes = daemons.Daemons(3)
+        self.addCleanup(nodes.end)
+        nodes.prefixes = [[], [], ["env", f"BRUSIOD_ADVERTISE_HTTP=127.0.0.1:{ports.free(1)[0]}"]]
+        nodes.start()
+        node = ("--endpoint", f"http://127.0.0.1:{nodes.http_port(1)}", "--token", nodes.token)
+        nodes.succeed(*node, "keyspaces", "create", "parts", "--strategy", "consistent", "--replication-factor", "2")
+        nodes.settle()
+        ran = nodes.command(*node, "backup", self.path("saved"))
+        self.assertEqual((ran.status, os.listdir(self.scratch)), (5, []), ran)
+        self.assertIn("at one moment", ran.errors)
+        nodes.succeed(*node, "backup", self.path("saved"), "--keyspace", "default")
+        nodes.succeed(*node, "digest")
+
+    def test_an_optimistic_keyspace_is_read_many_keys_at_a_time(self) -> None:
+        self.make("many", "--mode", "optimistic")
+        rows = "key,value\n" + "".join(f"key{number},1\n" for number in range(KEYS))
+        self.cluster.succeed("import", "-", "--keyspace", "many", standard_input=rows.encode())
+        paths = []
+
+        class Counting(reverse_proxy.Handler):
+            def parse_request(self) -> bool:
+                is_valid = super().parse_request()
+                paths.append(self.path)
+                return is_valid
+
+        proxy = reverse_proxy.ReverseProxy(self.cluster.http_port(1))
+        self.addCleanup(proxy.stop)
+        proxy.RequestHandlerClass = Counting
+        self.assertEqual(self.digests(None, "--endpoint", proxy.url, "--keyspace", "many")["many"][0], KEYS)
+        self.assertLess(len(paths), KEYS / 10)
 
     def test_a_backup_fails_if_a_proxy_does_not_know_a_route(self) -> None:
         client = self.cluster.client(1)

@@ -30,7 +30,7 @@ class Dump(cluster.ClusterTest):
     def setUp(self) -> None:
         self.scratch = tempfile.mkdtemp(prefix="brusio-process-")
         self.addCleanup(shutil.rmtree, self.scratch, ignore_errors=True)
-        self.cluster.succeed("delete", "--prefix", "")
+        self.cluster.succeed("delete", "--prefix", "", "--yes")
 
     def write(self, text: bytes) -> str:
         path = os.path.join(self.scratch, "in.jsonl")
@@ -83,7 +83,7 @@ class Dump(cluster.ClusterTest):
         for name in ("keys.csv", "keys.tsv", "keys.resp"):
             path = os.path.join(self.scratch, name)
             self.cluster.succeed("export", path)
-            self.cluster.succeed("delete", "--prefix", "")
+            self.cluster.succeed("delete", "--prefix", "", "--yes")
             self.cluster.succeed("import", path)
             self.assertEqual(self.exported(), before)
         with open(path, "rb") as stream:
@@ -96,7 +96,7 @@ class Dump(cluster.ClusterTest):
         for name in ("keys.jsonl", "keys.csv", "keys.resp"):
             path = os.path.join(self.scratch, name)
             self.cluster.succeed("export", path)
-            self.cluster.succeed("delete", "--prefix", "")
+            self.cluster.succeed("delete", "--prefix", "", "--yes")
             self.cluster.succeed("import", path)
             self.assertEqual(self.exported(), before, name)
         path = self.write(b'{"key":"over","value":"1","expires":"2020-01-01T00:00:00Z"}')

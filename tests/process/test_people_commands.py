@@ -98,6 +98,27 @@ class PeopleCommands(people.PeopleTest):
         nodes.succeed("channels", "delete", "c7")
         nodes.succeed("annotate", "add", people.LINK, "x", "--channel", "more")
 
+    def test_hidden_notes_stay_hidden_in_a_cluster_that_is_not_new(self) -> None:
+        old = self.new_cluster(1)
+        owner = old.client(1)
+        troll_id, troll = self.add_person("Troll", "films", nodes=old)
+        people.write(owner, "films", "visible")
+        people.write(troll, "films", "rude")
+        hidden = people.write(owner, "films", "hidden")
+        ask(owner, "PUT", "/v1/moderation/films/bans/" + troll_id)
+        ask(owner, "PUT", "/v1/moderation/films/hidden/" + hidden["id"])
+        path, only = os.path.join(old.scratch, "backup"), ("--keyspace", "annotations")
+        for saved, restored in (((), ("--replace",)), ((), only), (only, ())):
+            with self.subTest(saved=saved, restored=restored):
+                used = self.new_cluster(1)
+                used.succeed("put", "probe", "1")
+                old.succeed("backup", path, *saved)
+                used.succeed("restore", path, *restored)
+                self.assertEqual(list(people.notes(used.client(1), "films")), ["visible"])
+                used.succeed("moderation", "unhide", hidden["id"])
+                used.succeed("moderation", "unban", troll_id, "--channel", "films")
+                people.await_texts(used.client(1), "films", "visible", "rude", "hidden")
+
     def test_people_and_moderation_survive_a_backup(self) -> None:
         old, new = self.new_cluster(1), self.new_cluster(2)
         owner = old.client(1)
@@ -142,5 +163,5 @@ class PeopleCommands(people.PeopleTest):
 
         # A second restore must not undo a revocation.
         new.succeed("people", "revoke", ada_id)
-        self.assertIn("people, bans", new.succeed("restore", path, "--replace").errors)
+        self.assertIn("people: ", new.succeed("restore", path, "--replace").errors)
         self.assertTrue(ask(new.client(1), "GET", "/v1/people/" + ada_id)["person"]["revoked"])

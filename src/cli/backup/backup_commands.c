@@ -117,6 +117,26 @@ static bool sync_stdout_file(void)
            fsync(STDOUT_FILENO) == 0;
 }
 
+// A backup of one keyspace has no cluster settings, but must know which of its items are hidden.
+static enum err save_moderation(struct session *session, const struct contents *contents,
+                                json_t *settings, struct errmsg *detail)
+{
+    const struct signed_family *family = session->signed_family;
+    json_t *channels = json_object();
+    json_t *state = NULL;
+    for (size_t i = 0; i < contents->count; i++) {
+        const char *channel = signed_family_channel(family, contents->items[i].name);
+        if (channel != NULL)
+            members_put(channels, channel, json_true());
+    }
+    enum err error = json_object_size(channels) == 0
+                         ? ERR_OK
+                         : family->save_moderation(&session->client, channels, &state, detail);
+    json_object_set_new(settings, "application", state);
+    json_decref(channels);
+    return error;
+}
+
 static enum err back_up(struct session *session, struct backup *backup, struct contents *contents,
                         struct errmsg *detail)
 {
@@ -125,6 +145,8 @@ static enum err back_up(struct session *session, struct backup *backup, struct c
     if (error == ERR_OK)
         error = cluster_settings_fetch(session, wanted_keyspace(session) == NULL, &backup->settings,
                                        detail);
+    if (error == ERR_OK && wanted_keyspace(session) != NULL)
+        error = save_moderation(session, contents, backup->settings, detail);
     if (error == ERR_OK)
         error = part_file_begin(&file, session->words[0], detail);
     if (error != ERR_OK)

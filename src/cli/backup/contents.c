@@ -2,17 +2,13 @@
 
 #include "base/check.h"
 #include "base/percent.h"
-#include "base/utc_time.h"
 #include "cli/backup/cut.h"
-#include "cli/client/kv.h"
-#include "cli/client/version_list.h"
-#include "cli/session/worker_pool.h"
+#include "cli/client/values.h"
 #include "cli/session/key_pages.h"
 #include "json/members.h"
 #include "model/slot.h"
 
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdlib.h>
 
 enum { PATH_BYTES_MAX = 4096, CONTENTS_CONVERGENCE_WAIT_MS = 20000 };
@@ -142,7 +138,7 @@ static enum err add_all(struct contents *contents, struct session *session, stru
 enum err contents_find(struct contents *contents, struct session *session, const char *name,
                        struct errmsg *detail)
 {
-    *contents = (struct contents){.one_moment = true, .converged = true};
+    *contents = (struct contents){.converged = true};
     convergence_init(&contents->convergence, session, CONTENTS_CONVERGENCE_WAIT_MS);
     enum err error = name == NULL ? add_all(contents, session, detail)
                                   : add_named(contents, session, name, detail);
@@ -166,12 +162,12 @@ enum err contents_find_complete(struct contents *contents, struct session *sessi
         has_optimistic |= !contents->items[i].is_strong;
     if (error == ERR_OK && has_optimistic)
         error = convergence_catch_up(session, &has_caught_up, detail);
-    if (!has_caught_up)
-        return error;
-    // The node may have learned of more channels.
-    contents_release(contents);
-    error = contents_find(contents, session, name, detail);
-    contents->convergence.has_caught_up = true;
+    if (has_caught_up) { // the node may have learned of more channels
+        contents_release(contents);
+        error = contents_find(contents, session, name, detail);
+    }
+    contents->convergence.has_caught_up = has_caught_up;
+    contents->one_moment = true;
     return error;
 }
 
@@ -220,8 +216,6 @@ struct walk {
     const size_t *places; // the index in `contents` of each strong keyspace
     size_t item;          // the index of the eventually consistent keyspace being read
     uint64_t behind;      // the number of slots in the keyspaces after the current one
-    pthread_mutex_t mutex;
-    struct worker_pool *pool;
 };
 
 static enum err take(struct walk *walk, size_t item, const struct snapshot_entry *entry,
@@ -253,47 +247,16 @@ static enum err walk_strong(struct walk *walk, struct session *session, struct e
     }
     walk->places = places;
     walk->behind = (contents->count - count) * SLOTS;
-    enum err error = cut_begin(session, names, count, &cut, detail);
+    enum err error = contents->one_moment
+                         ? cut_begin(session, names, count, &cut, detail)
+                         : cut_begin_unaligned(session, names, count, &cut, detail);
     if (error == ERR_OK) {
-        contents->one_moment = count == 0 || cut_is_one_moment(cut);
         error = cut_read(cut, take_strong, walk, detail);
         cut_end(cut);
     }
     free(places);
     free(names);
     return error;
-}
-
-// Reads one key of an optimistic (eventually consistent) keyspace. If writes conflict, visits only
-// the winning version. Runs on a worker thread.
-static enum err read_key(void *context, struct client *client, const struct worker_job *job,
-                         struct errmsg *detail)
-{
-    struct walk *walk = context;
-    struct version_list versions;
-    struct answer answer;
-    struct kv_view view = {.versions = true};
-    answer_init(&answer);
-    version_list_init(&versions);
-    enum err error = kv_get(client, walk->contents->items[walk->item].name, buf_slice(&job->key),
-                            &view, &answer, detail);
-    if (error == ERR_OK)
-        error = version_list_decode(&versions, buf_slice(&answer.body), detail);
-    if (error == ERR_OK) {
-        const struct version_entry *winner = &versions.entries[0];
-        struct snapshot_entry entry = {.key = buf_slice(&job->key),
-                                       .value = buf_slice(&winner->value)};
-        if (utc_time_parse(slice_of_text(winner->expires), &entry.expiry_ms) != ERR_OK)
-            entry.expiry_ms = 0; // the key does not expire
-        pthread_mutex_lock(&walk->mutex);
-        walk->contents->items[walk->item].conflicts += versions.count > 1;
-        error = take(walk, walk->item, &entry, walk->behind + SLOTS - 1 - slot_of_key(entry.key),
-                     detail);
-        pthread_mutex_unlock(&walk->mutex);
-    }
-    version_list_release(&versions);
-    answer_release(&answer);
-    return error == ERR_NOT_FOUND ? ERR_OK : error; // deleted since it was listed
 }
 
 static enum err take_signed(void *context, const struct sha256 *id, const json_t *item,
@@ -308,20 +271,60 @@ static enum err take_signed(void *context, const struct sha256 *id, const json_t
     return error;
 }
 
-static enum err read_keys(struct walk *walk, struct session *session, struct errmsg *detail)
+// The listed keys of an optimistic keyspace whose values have not been read yet.
+struct key_queue {
+    struct walk *walk;
+    struct client *client;
+    struct buf keys; // length-prefixed
+    size_t count;
+    enum err error;
+    struct errmsg *detail;
+};
+
+static enum err take_values(struct walk *walk, struct slice entries, struct errmsg *detail)
 {
-    uint64_t number;
-    struct errmsg pool_detail = {""};
-    enum err error = worker_pool_start(session, read_key, walk, &walk->pool, detail);
-    if (error != ERR_OK)
-        return error;
-    error = key_pages_walk(&session->client, walk->contents->items[walk->item].name,
-                           walk->contents->prefix, worker_pool_submit_key, walk->pool, detail);
-    enum err pool_error = worker_pool_finish(walk->pool, &number, &pool_detail);
-    if (error != ERR_OK || pool_error == ERR_OK)
-        return error;
-    *detail = pool_detail;
-    return pool_error;
+    struct cursor in = cursor_of(entries);
+    enum err error = ERR_OK;
+    for (struct snapshot_entry entry; error == ERR_OK && snapshot_entry_next(&in, &entry);)
+        error = take(walk, walk->item, &entry, walk->behind + SLOTS - 1 - slot_of_key(entry.key),
+                     detail);
+    return in.failed ? errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values") : error;
+}
+
+static bool read_queued_keys(struct key_queue *queue)
+{
+    const char *keyspace = queue->walk->contents->items[queue->walk->item].name;
+    struct cursor unread = cursor_of(buf_slice(&queue->keys));
+    while (queue->error == ERR_OK && cursor_left(&unread) > 0) {
+        struct buf entries;
+        buf_init(&entries, SIZE_MAX);
+        queue->error = values_read(queue->client, keyspace, &unread, &entries, queue->detail);
+        if (queue->error == ERR_OK)
+            queue->error = take_values(queue->walk, buf_slice(&entries), queue->detail);
+        buf_release(&entries);
+    }
+    buf_clear(&queue->keys);
+    queue->count = 0;
+    return queue->error == ERR_OK;
+}
+
+static bool queue_key(void *context, struct slice key)
+{
+    struct key_queue *queue = context;
+    buf_append_counted(&queue->keys, key);
+    return ++queue->count < VALUES_KEYS_MAX || read_queued_keys(queue);
+}
+
+static enum err read_keys(struct walk *walk, struct client *client, struct errmsg *detail)
+{
+    struct key_queue queue = {.walk = walk, .client = client, .detail = detail};
+    buf_init(&queue.keys, SIZE_MAX);
+    enum err error = key_pages_walk(client, walk->contents->items[walk->item].name,
+                                    walk->contents->prefix, queue_key, &queue, detail);
+    if (error == ERR_OK && !read_queued_keys(&queue))
+        error = queue.error;
+    buf_release(&queue.keys);
+    return error;
 }
 
 // Lists and reads the keys of an eventually consistent keyspace. Both steps use the same node,
@@ -331,15 +334,11 @@ static enum err read_at(struct walk *walk, const struct session *session,
 {
     const struct content *content = &walk->contents->items[walk->item];
     const struct signed_family *family = session->signed_family;
-    struct session *pinned = memory_copy(session, sizeof *session);
-    pinned->client = *client;
-    client_keep_to_current(&pinned->client);
-    enum err error = content->is_signed ? family->read(&pinned->client,
-                                                       signed_family_channel(family, content->name),
-                                                       take_signed, walk, detail)
-                                        : read_keys(walk, pinned, detail);
-    free(pinned);
-    return error;
+    struct client pinned = *client;
+    client_keep_to_current(&pinned);
+    return content->is_signed ? family->read(&pinned, signed_family_channel(family, content->name),
+                                             take_signed, walk, detail)
+                              : read_keys(walk, &pinned, detail);
 }
 
 static enum err walk_optimistic(struct walk *walk, struct session *session, size_t item,
@@ -367,10 +366,7 @@ static enum err walk_optimistic(struct walk *walk, struct session *session, size
 enum err contents_walk(struct contents *contents, struct session *session, contents_visit *visit,
                        void *context, struct errmsg *detail)
 {
-    struct walk walk = {.contents = contents,
-                        .visit = visit,
-                        .context = context,
-                        .mutex = PTHREAD_MUTEX_INITIALIZER};
+    struct walk walk = {.contents = contents, .visit = visit, .context = context};
     enum err error = walk_strong(&walk, session, detail);
     for (size_t i = 0; i < contents->count && error == ERR_OK; i++)
         if (!contents->items[i].is_strong)
@@ -380,9 +376,6 @@ enum err contents_walk(struct contents *contents, struct session *session, conte
 
 void contents_warn(const struct contents *contents)
 {
-    if (!contents->one_moment)
-        fprintf(stderr, "brusio: a node was unreachable, so the snapshots of different nodes may "
-                        "be a few milliseconds apart\n");
     if (!contents->converged)
         fprintf(stderr, "brusio: could not confirm that all members agree on the optimistic "
                         "keyspaces, so the most recent writes to them may be missing\n");

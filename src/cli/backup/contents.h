@@ -1,11 +1,12 @@
 // Lists and reads the keyspaces of a cluster, for backups and digests.
 //
 // Guarantees
-//  1. Strong keyspaces are read as one consistent snapshot (cut.h).
+//  1. Strong keyspaces are read from snapshots (cut.h), which show one moment after
+//     contents_find_complete.
 //  2. An optimistic (eventually consistent) keyspace has no such snapshot. It is read from one node
 //     after the cluster's members have converged (convergence.h). If a key has conflicting
 //     versions, only the version that clients see is read.
-//  3. Each key is visited once, and by one thread at a time. A collection is visited once for each
+//  3. Each key is visited once. A collection is visited once for each
 //     of its chunks, in order.
 //
 // A keyspace that contains channels (a "family") is read channel by channel. The keys of a signed
@@ -38,7 +39,6 @@ struct content {
     bool is_omitted;
     bool is_requested;    // the user named it, so it must exist
     bool has_replica;     // a restore has imported its whole replica (replicas.h)
-    uint64_t conflicts;   // the number of keys in which contents_walk found conflicting versions
     struct digest digest; // covers keys, values and expiry times, but not versions
 };
 
@@ -47,16 +47,16 @@ struct contents {
     size_t count;
     struct convergence convergence;
     const char *prefix; // borrowed, or NULL; contents_walk may skip the keys that lack it
-    // The next two fields are set by contents_walk.
-    bool one_moment; // the strong keyspaces were read at a single point in time (cut.h)
-    bool converged;  // false if a member may have newer writes to an optimistic keyspace
+    bool one_moment;    // contents_walk must read the strong keyspaces at a single point in time
+    bool converged;     // contents_walk clears it if a member may have newer optimistic writes
 };
 
 // Lists the keyspace or channel `name`, or all keyspaces if it is NULL. Call contents_release even
 // after an error.
 WARN_UNUSED enum err contents_find(struct contents *contents, struct session *session,
                                    const char *name, struct errmsg *detail);
-// Like contents_find, but first lets the node fetch all optimistic writes (convergence_catch_up).
+// Like contents_find, but first lets the node fetch all optimistic writes (convergence_catch_up),
+// and sets `one_moment`.
 WARN_UNUSED enum err contents_find_complete(struct contents *contents, struct session *session,
                                             const char *name, struct errmsg *detail);
 void contents_release(struct contents *contents);
@@ -83,7 +83,7 @@ typedef enum err contents_visit(void *context, size_t item, const struct snapsho
 WARN_UNUSED enum err contents_walk(struct contents *contents, struct session *session,
                                    contents_visit *visit, void *context, struct errmsg *detail);
 
-// Prints a warning if the walk has not seen one point in time, or may have missed recent writes.
+// Prints a warning if the walk may have missed recent optimistic writes.
 void contents_warn(const struct contents *contents);
 
 #endif

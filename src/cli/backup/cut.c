@@ -31,7 +31,7 @@ struct cut {
     struct share shares[NODES_MAX];
     size_t share_count;
     struct slots *covered; // per keyspace: the slots already assigned to a node
-    bool one_moment;
+    bool is_aligned;       // the shares must show the same moment
 };
 
 static bool has_slot(const struct slots *slots, unsigned slot)
@@ -148,21 +148,21 @@ static void drop_shares(struct cut *cut)
 
 // --- simultaneous snapshots on several nodes
 
-static bool pause_writes(struct node_clients *members)
+static enum err pause_writes(struct node_clients *members, struct errmsg *detail)
 {
-    struct errmsg ignored;
-    bool all = members->all;
-    for (size_t i = 0; i < members->count && all; i++)
-        all = client_ask_json(&members->clients[i], METHOD_POST, "/v1/hold", NULL, NULL,
-                              &ignored) == ERR_OK;
-    return all;
+    enum err error = members->all
+                         ? ERR_OK
+                         : errmsg_set(detail, ERR_UNAVAILABLE, "a node has no valid HTTP address");
+    for (size_t i = 0; i < members->count && error == ERR_OK; i++)
+        error = client_ask_json(&members->clients[i], METHOD_POST, "/v1/hold", NULL, NULL, detail);
+    return error;
 }
 
 // Resumes the writes that were paused for the snapshot. Returns true if every node stayed paused
 // until now.
 static bool resume_writes(struct node_clients *members)
 {
-    bool lasted = members->all;
+    bool lasted = true;
     for (size_t i = 0; i < members->count; i++) {
         struct errmsg ignored;
         json_t *answer = NULL;
@@ -194,15 +194,41 @@ static enum err add_shares(struct cut *cut, struct node_clients *members, struct
                                        "in-sync replica; see 'brusio nodes'");
 }
 
+static size_t count_used_shares(const struct cut *cut)
+{
+    size_t used = 0;
+    for (size_t i = 0; i < cut->share_count; i++) {
+        bool is_used = false;
+        for (size_t j = 0; j < cut->count && !is_used; j++)
+            is_used = count_slots(&cut->shares[i].slots[j]) > 0;
+        used += is_used;
+    }
+    return used;
+}
+
+static enum err add_aligned_shares(struct cut *cut, struct node_clients *members,
+                                   struct errmsg *detail)
+{
+    struct errmsg why = {"a node did not stay paused until all snapshots had begun"};
+    enum err pause_error = pause_writes(members, &why);
+    enum err error = add_shares(cut, members, detail);
+    bool is_aligned = resume_writes(members) && pause_error == ERR_OK;
+    if (error != ERR_OK || is_aligned || count_used_shares(cut) == 1)
+        return error;
+    return errmsg_set(detail, ERR_UNAVAILABLE,
+                      "cannot take the snapshots of several nodes at one moment: %.300s; this "
+                      "command must reach the HTTP address of every running node in 'brusio nodes'",
+                      why.text);
+}
+
 static enum err try_all(struct cut *cut, struct errmsg *detail)
 {
     struct node_clients *members;
     enum err error = node_clients_open(cut->session, &members, detail);
     if (error != ERR_OK)
         return error;
-    bool paused = pause_writes(members);
-    error = add_shares(cut, members, detail);
-    cut->one_moment = resume_writes(members) && paused;
+    error = cut->is_aligned ? add_aligned_shares(cut, members, detail)
+                            : add_shares(cut, members, detail);
     node_clients_close(members);
     return error;
 }
@@ -215,28 +241,23 @@ static enum err try_one(struct cut *cut, struct errmsg *detail)
 {
     const struct client *asked = &cut->session->client;
     struct client client;
-    struct errmsg ignored;
     enum err error =
         node_client_open(cut->session, asked->target.endpoints[asked->current], &client, detail);
-    if (error != ERR_OK)
-        return error;
-    cut->one_moment = true;
-    return add_share(cut, &client, &ignored);
+    return error == ERR_OK ? add_share(cut, &client, detail) : error;
 }
 
-enum err cut_begin(struct session *session, const char *const *names, size_t count,
-                   struct cut **out, struct errmsg *detail)
+static enum err begin_cut(struct session *session, const char *const *names, size_t count,
+                          bool is_aligned, struct cut **out, struct errmsg *detail)
 {
     struct cut *cut = memory_zeroed(1, sizeof *cut);
     cut->session = session;
     cut->names = names;
     cut->count = count;
+    cut->is_aligned = is_aligned;
     cut->covered = memory_zeroed(count + 1, sizeof *cut->covered);
     enum err error = count == 0 ? ERR_OK : try_one(cut, detail);
     for (unsigned i = 0; i < TRIES && !interrupt_seen(); i++) {
-        if (error == ERR_OK && is_complete(cut) && (cut->one_moment || i + 1 == TRIES))
-            break;
-        if (i > 0 && error == ERR_DENIED)
+        if ((error == ERR_OK && is_complete(cut)) || error == ERR_DENIED || error == ERR_FORBIDDEN)
             break;
         if (i > 1)
             interrupt_sleep(PAUSE_MS);
@@ -253,16 +274,23 @@ enum err cut_begin(struct session *session, const char *const *names, size_t cou
     return ERR_OK;
 }
 
+enum err cut_begin(struct session *session, const char *const *names, size_t count,
+                   struct cut **out, struct errmsg *detail)
+{
+    return begin_cut(session, names, count, true, out, detail);
+}
+
+enum err cut_begin_unaligned(struct session *session, const char *const *names, size_t count,
+                             struct cut **out, struct errmsg *detail)
+{
+    return begin_cut(session, names, count, false, out, detail);
+}
+
 void cut_end(struct cut *cut)
 {
     drop_shares(cut);
     free(cut->covered);
     free(cut);
-}
-
-bool cut_is_one_moment(const struct cut *cut)
-{
-    return cut->one_moment;
 }
 
 // --- reading

@@ -1,4 +1,5 @@
-// `brusio export` and `brusio delete --prefix`. Both list the keys and hand them to a worker pool.
+// `brusio export` and `brusio delete --prefix`. An export reads a snapshot if it can. Otherwise,
+// both list the keys and hand them to a worker pool.
 #include "cli/backup/dump_commands.h"
 
 #include "base/check.h"
@@ -38,6 +39,7 @@ struct dump {
     const struct key_format *format;
     bool is_for_server;
     bool may_be_stale;
+    bool is_one_moment;
     pthread_mutex_t mutex; // guards the fields below
     FILE *file;
     struct buf text; // the current entry, encoded in the output format
@@ -115,6 +117,8 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
         json_t *object = json_object();
         members_put(object, "status", json_string("success"));
         members_put_number(object, "keys", dump->done);
+        if (dump->format != NULL)
+            members_put(object, "one_moment", json_boolean(dump->is_one_moment));
         if (dump->may_be_stale)
             members_put(object, "converged", json_false());
         output_json(object);
@@ -258,17 +262,7 @@ static enum err export_keys(void *context, struct client *client, const struct w
     return error;
 }
 
-static enum err write_if_large(void *context, size_t keyspace, const struct snapshot_entry *entry,
-                               uint64_t left, struct errmsg *detail)
-{
-    struct dump *dump = context;
-    (void)keyspace;
-    (void)left;
-    bool is_large = byte_keys_get(dump->large, entry->key) != NULL;
-    return is_large && entry->type != SNAPSHOT_LIBRARY ? write_entry(dump, *entry, detail) : ERR_OK;
-}
-
-static enum err export_large_by_pages(struct dump *dump, struct errmsg *detail)
+static enum err export_large(struct dump *dump, struct errmsg *detail)
 {
     for (void *at = json_object_iter(dump->large); at != NULL;
          at = json_object_iter_next(dump->large, at)) {
@@ -287,50 +281,73 @@ static enum err export_large_by_pages(struct dump *dump, struct errmsg *detail)
     return ERR_OK;
 }
 
-// Exports the collections that need several pages. It reads them from a snapshot, so that
-// concurrent writes do not affect them. If no snapshot can be taken, for example because the token
-// lacks permission, it reads them page by page.
-static enum err export_large(struct dump *dump, struct errmsg *detail)
+static enum err export_by_listing(struct dump *dump, struct errmsg *detail)
 {
-    const char *keyspace = dump->keyspace;
+    dump->large = json_object();
+    enum err error = work_on_keys(dump, export_keys, detail);
+    if (error == ERR_OK)
+        error = export_large(dump, detail);
+    json_decref(dump->large);
+    return error;
+}
+
+static enum err write_if_selected(void *context, size_t keyspace,
+                                  const struct snapshot_entry *entry, uint64_t left,
+                                  struct errmsg *detail)
+{
+    struct dump *dump = context;
+    const char *prefix = dump->session->options.text[OPTION_PREFIX];
+    (void)keyspace;
+    (void)left;
+    bool is_selected = entry->type != SNAPSHOT_LIBRARY &&
+                       (prefix == NULL || slice_begins(entry->key, slice_of_text(prefix)));
+    return is_selected ? write_entry(dump, *entry, detail) : ERR_OK;
+}
+
+// Only a token without the right to take snapshots lists the keys instead.
+static enum err export_strong(struct dump *dump, struct errmsg *detail)
+{
     struct cut *cut = NULL;
-    if (cut_begin(dump->session, &keyspace, 1, &cut, detail) != ERR_OK)
-        return export_large_by_pages(dump, detail);
-    enum err error = cut_read(cut, write_if_large, dump, detail);
+    enum err error = cut_begin(dump->session, &dump->keyspace, 1, &cut, detail);
+    if (error != ERR_OK)
+        return error == ERR_FORBIDDEN ? export_by_listing(dump, detail) : error;
+    dump->is_one_moment = true;
+    error = cut_read(cut, write_if_selected, dump, detail);
     cut_end(cut);
     return error;
 }
 
+// An optimistic keyspace is exported from one node, after recent writes have reached every member.
+static enum err export_optimistic(struct dump *dump, struct errmsg *detail)
+{
+    struct convergence convergence;
+    const struct client *holder;
+    convergence_init(&convergence, dump->session, DUMP_CONVERGENCE_WAIT_MS);
+    dump->may_be_stale = !convergence_await(&convergence, dump->keyspace, &holder);
+    convergence_release(&convergence);
+    if (dump->may_be_stale && dump->is_for_server)
+        return errmsg_set(detail, ERR_UNAVAILABLE,
+                          "the keyspace '%.64s' is not in sync on all members; stop its writers, "
+                          "and start the nodes that are down",
+                          dump->keyspace);
+    return export_by_listing(dump, detail);
+}
+
 static enum err export_all(struct dump *dump, struct errmsg *detail)
 {
+    json_t *stability = NULL;
     buf_init(&dump->text, SIZE_MAX);
     element_decoder_init(&dump->decoder);
-    dump->large = json_object();
-    enum err error = work_on_keys(dump, export_keys, detail);
-    if (error == ERR_OK && json_object_size(dump->large) > 0)
-        error = export_large(dump, detail);
-    json_decref(dump->large);
+    // The request is invalid for a strong keyspace, and forbidden for a scoped token.
+    enum err error = space_stability(&dump->session->client, dump->keyspace, &stability, detail);
+    json_decref(stability);
+    if (error == ERR_OK)
+        error = export_optimistic(dump, detail);
+    else if (error == ERR_INVALID || error == ERR_FORBIDDEN)
+        error = export_strong(dump, detail);
     element_decoder_release(&dump->decoder);
     buf_release(&dump->text);
     return error;
-}
-
-// Waits for recent writes to reach every cluster member, because an optimistic (eventually
-// consistent) keyspace is exported from one node. Returns false if some writes may be missing. A
-// strong keyspace needs no wait; its space_stability request fails.
-static bool await_convergence(struct session *session, const char *keyspace)
-{
-    struct convergence convergence;
-    struct errmsg ignored;
-    const struct client *holder;
-    json_t *stability = NULL;
-    if (space_stability(&session->client, keyspace, &stability, &ignored) != ERR_OK)
-        return true;
-    json_decref(stability);
-    convergence_init(&convergence, session, DUMP_CONVERGENCE_WAIT_MS);
-    bool converged = convergence_await(&convergence, keyspace, &holder);
-    convergence_release(&convergence);
-    return converged;
 }
 
 static enum err write_commands(struct session *session, const char *keyspace, FILE *file,
@@ -343,11 +360,6 @@ static enum err write_commands(struct session *session, const char *keyspace, FI
                         .is_for_server = true,
                         .mutex = PTHREAD_MUTEX_INITIALIZER,
                         .file = file};
-    if (!await_convergence(session, keyspace))
-        return errmsg_set(detail, ERR_UNAVAILABLE,
-                          "the keyspace '%.64s' is not in sync on all members; stop its writers, "
-                          "and start the nodes that are down",
-                          keyspace);
     enum err error = export_all(&dump, detail);
     *keys += dump.done;
     return error;
@@ -382,7 +394,6 @@ enum exit_code export_command(struct session *session)
     interrupt_init();
     enum err error = part_file_begin(&file, path, &detail);
     if (error == ERR_OK) {
-        dump.may_be_stale = !await_convergence(session, dump.keyspace);
         dump.file = file.stream;
         fputs(dump.format->header, dump.file); // part_file_end reports a failure
         error = part_file_end(&file, export_all(&dump, &detail), &detail);
@@ -412,6 +423,11 @@ enum exit_code delete_many(struct session *session)
                         .keys_per_job = 1,
                         .mutex = PTHREAD_MUTEX_INITIALIZER};
     const char *prefix = session->options.text[OPTION_PREFIX];
+    // An empty prefix may come from a script's unset variable.
+    if (prefix[0] == '\0' && !session_asks(session) && !options_have(&session->options, OPTION_YES))
+        return session_usage(session,
+                             "an empty --prefix deletes every key of '%s'; confirm with --yes",
+                             session_keyspace(session));
     if (!session_confirm(session, "Delete every key of '%s' that starts with '%s'?",
                          session_keyspace(session), prefix)) {
         printf("nothing was changed\n");

@@ -2,6 +2,7 @@
 
 #include "base/percent.h"
 #include "cli/backup/cluster_settings.h"
+#include "cli/client/kv.h"
 #include "cli/util/omissions.h"
 #include "json/members.h"
 
@@ -91,22 +92,54 @@ static json_t *list_names(const struct contents *contents, const json_t *lineage
     return names;
 }
 
+// Counts the keys whose plain entries lack a losing version. A restore reports them if it cannot
+// use the replica.
+static enum err count_conflicts(struct client *client, const struct content *content,
+                                uint64_t *count, struct errmsg *detail)
+{
+    json_t *page = NULL;
+    enum err error = ERR_OK;
+    *count = 0;
+    if (content == NULL || content->is_signed || needs_replica(content) ||
+        content->digest.count == 0)
+        return ERR_OK;
+    do {
+        json_t *previous = page;
+        error = kv_conflicts(client, content->name, NULL, members_slice(previous, "cursor"), &page,
+                             detail);
+        json_decref(previous);
+        if (json_is_true(json_object_get(page, "reset")))
+            *count = 0;
+        *count += json_array_size(json_object_get(page, "changes"));
+    } while (json_is_true(json_object_get(page, "more")));
+    json_decref(page);
+    return error;
+}
+
+static enum err save_counted(struct backup_file *file, struct client *client, const char *name,
+                             const struct content *content, uint64_t *conflicts,
+                             struct errmsg *detail)
+{
+    enum err error = count_conflicts(client, content, conflicts, detail);
+    return error == ERR_OK ? save(file, client, name, *conflicts, detail) : error;
+}
+
 static enum err save_from_any(struct backup_file *file, struct session *session,
                               struct contents *contents, const char *name, json_t *omissions,
                               struct errmsg *detail)
 {
     const struct content *content = find_content(contents, name);
     const struct client *holder = NULL;
-    uint64_t conflicts = content != NULL ? content->conflicts : 0;
+    uint64_t conflicts = 0;
     // Clients cannot address a reserved keyspace, and the registry has the same records.
     if (content == NULL && name[0] != '_')
         contents->converged &= convergence_await(&contents->convergence, name, &holder);
-    enum err error = save(file, &session->client, name, conflicts, detail);
+    enum err error = save_counted(file, &session->client, name, content, &conflicts, detail);
     if (error == ERR_NOT_FOUND && content != NULL)
         convergence_await(&contents->convergence, name, &holder);
     if (error == ERR_NOT_FOUND && holder != NULL) {
         struct client other = *holder;
-        error = save(file, &other, name, conflicts, detail);
+        error = save_counted(file, &other, name, content, &conflicts, detail);
     }
     // A channel that no member stores has no replica, and only an admin token may read one.
     bool is_absent = error == ERR_NOT_FOUND && (content == NULL || content->digest.count == 0);

@@ -39,12 +39,35 @@ static bool await_members(struct restore *restore)
     return converged;
 }
 
+static enum err restore_moderation(struct restore *restore, struct errmsg *detail)
+{
+    const struct signed_family *family = restore->session->signed_family;
+    const json_t *state = json_object_get(restore->backup.cluster, "application");
+    json_t *channels = json_object();
+    for (size_t i = 0; i < restore->backup.contents.count; i++) {
+        const char *destination = restore->destinations[i];
+        const char *channel =
+            destination != NULL ? signed_family_channel(family, destination) : NULL;
+        if (channel != NULL)
+            members_put(channels, channel, json_true());
+    }
+    enum err error =
+        json_object_size(channels) == 0
+            ? ERR_OK
+            : family->restore_moderation(&restore->session->client, state, channels, detail);
+    json_decref(channels);
+    return error;
+}
+
 static enum err restore_by_key(struct restore_plan *plan, struct outcome *outcome,
                                struct errmsg *detail)
 {
     struct restore *restore = plan->restore;
     struct errmsg why = {""};
-    enum err error = restore_entries(plan, &why);
+    enum err error = restore_moderation(restore, detail);
+    if (error != ERR_OK)
+        return error;
+    error = restore_entries(plan, &why);
     if (error != ERR_OK)
         return errmsg_set(detail, error,
                           "%.350s; %" PRIu64 " keys were restored; repeat the restore", why.text,
@@ -73,6 +96,8 @@ static enum err restore_by_keyspace(struct restore_plan *plan, struct outcome *o
     if (error == ERR_OK && state != NULL)
         error = session->signed_family->restore_authors(&session->client, state, is_new_cluster,
                                                         restore->omissions, detail);
+    if (error == ERR_OK)
+        error = restore_moderation(restore, detail);
     if (error != ERR_OK)
         return error;
     error = restore_entries(plan, &why);

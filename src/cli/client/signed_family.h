@@ -35,6 +35,14 @@ struct signed_family {
     // Sets `*state` to the application's data other than signed items, or to NULL if there is none.
     // The caller owns `*state`.
     enum err (*save_state)(struct client *client, json_t **state, struct errmsg *detail);
+    // Replaces save_state in a backup of only some `channels`, which are the keys of a JSON object.
+    // Saves the decisions that hide some of their items. The caller owns `*state`.
+    enum err (*save_moderation)(struct client *client, const json_t *channels, json_t **state,
+                                struct errmsg *detail);
+    // Applies those decisions of either kind of `state` about `channels` that the cluster lacks. It
+    // runs before any signed item is written.
+    enum err (*restore_moderation)(struct client *client, const json_t *state,
+                                   const json_t *channels, struct errmsg *detail);
     // Restores the part of the saved application `state` that holds the authors' signing keys, but
     // only if `is_new_cluster`. It runs before any signed item, such as an annotation, is written.
     enum err (*restore_authors)(struct client *client, const json_t *state, bool is_new_cluster,

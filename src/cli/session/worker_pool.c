@@ -202,7 +202,7 @@ void worker_pool_wait(struct worker_pool *pool)
     pthread_mutex_unlock(&pool->mutex);
 }
 
-bool worker_pool_submit_key(void *pool, struct slice key)
+bool worker_pool_submit_key(struct worker_pool *pool, struct slice key)
 {
     struct worker_job job = {.number = 0};
     buf_init(&job.key, key.length);

@@ -38,9 +38,8 @@ bool worker_pool_submit(struct worker_pool *pool, struct worker_job *job);
 // jobs whose key and value are both empty.
 void worker_pool_wait(struct worker_pool *pool);
 
-// Queues a job for `key`. `pool` points to a struct worker_pool; it is declared as `void *` so that
-// this function can be passed to key_pages_walk.
-bool worker_pool_submit_key(void *pool, struct slice key);
+// Queues a job for `key`.
+bool worker_pool_submit_key(struct worker_pool *pool, struct slice key);
 
 // Waits for all jobs and frees the worker pool. Returns the first error, and sets `*number` to the
 // `number` field of the job that failed.

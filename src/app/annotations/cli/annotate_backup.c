@@ -5,6 +5,7 @@
 #include "app/annotations/annotation_jsonld.h"
 #include "app/annotations/annotation_proof.h"
 #include "app/annotations/author_name.h"
+#include "app/annotations/cli/annotate_backup_moderation.h"
 #include "app/annotations/cli/annotate_backup_people.h"
 #include "app/annotations/cli/annotate_backup_state.h"
 #include "app/annotations/cli/channel_transfer.h"
@@ -85,6 +86,9 @@ const struct signed_family annotate_backup = {.name = "annotations",
                                               .read = read_channel,
                                               .write = back_up_channel,
                                               .save_state = save_state,
+                                              .save_moderation = annotate_backup_save_moderation,
+                                              .restore_moderation =
+                                                  annotate_backup_restore_moderation,
                                               .restore_authors = annotate_backup_restore_people,
                                               .restore_member = annotate_backup_restore_author_key,
                                               .restore_state = restore_state};

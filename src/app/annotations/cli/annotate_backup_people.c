@@ -97,7 +97,7 @@ enum err annotate_backup_restore_people(struct client *client, const json_t *sta
         error = send_batch(client, json_string_value(json_array_get(batches, i)),
                            i == 0 ? json_object_get(state, "history") : NULL, &why);
     if (error == ERR_EXISTS)
-        omissions_add(omissions, "people, bans and the hiding of annotations: %s", why.text);
+        omissions_add(omissions, "people: %s", why.text);
     else if (error != ERR_OK)
         return errmsg_set(detail, error,
                           "cannot restore the people: %.350s; restore again into a new cluster",
