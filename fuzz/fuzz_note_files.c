@@ -39,7 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     struct source_file file;
     struct errmsg problem;
-    if (source_file_open(&file, slice_of(bytes, length), "input", &problem) == ERR_OK &&
+    if (source_file_open(&file, slice_of(bytes, length), NULL, "input", &problem) == ERR_OK &&
         note_format_of(&file) != NULL)
         import_twice(note_format_of(&file), &file);
     source_file_close(&file);

@@ -218,7 +218,7 @@ bool csv_begin(struct csv *csv, struct slice text, csv_columns *take_columns, si
 
 bool csv_is_named(struct slice cell, const char *name)
 {
-    struct slice trimmed = charset_trim(cell);
+    struct slice trimmed = text_trim(cell);
     size_t length = strlen(name);
     for (size_t i = 0; i < trimmed.length && i < length; i++) {
         uint8_t byte = trimmed.bytes[i];
@@ -234,7 +234,7 @@ static bool needs_quotes(struct slice cell)
         if (cell.bytes[i] < ' ' || cell.bytes[i] == '"' || cell.bytes[i] == ',' ||
             cell.bytes[i] == ';')
             return true;
-    return charset_trim(cell).length < cell.length;
+    return text_trim(cell).length < cell.length;
 }
 
 void csv_append(struct buf *out, struct slice cell)

@@ -1,7 +1,7 @@
 #include "base/file_type.h"
 
-#include "base/charset.h"
 #include "base/text.h"
+#include "base/transcode.h"
 
 enum { QUOTED_PATH_BYTES_MAX = 160 };
 
@@ -72,18 +72,6 @@ static void append_path(struct buf *out, const char *path)
     }
 }
 
-// Returns true if the text contains U+0000. Single zero bytes are normal in UTF-16, so in that
-// encoding only a pair of zero bytes in one code unit counts.
-static bool has_nul_character(struct slice start)
-{
-    size_t mark_bytes = 0;
-    size_t width = charset_detect(start, &mark_bytes) == CHARSET_UTF8 ? 1 : 2;
-    for (size_t i = 0; i + width <= start.length; i += width)
-        if (start.bytes[i] == 0 && start.bytes[i + width - 1] == 0)
-            return true;
-    return false;
-}
-
 static enum err describe(struct slice start, const char *path, const char *sql,
                          struct errmsg *problem)
 {
@@ -97,14 +85,11 @@ static enum err describe(struct slice start, const char *path, const char *sql,
             return errmsg_set(problem, ERR_INVALID, "the file is %s; %s%s%s", types[i].name,
                               types[i].advice, types[i].takes_path ? " " : "",
                               types[i].takes_path ? path : "");
-    if (has_nul_character(start))
-        return errmsg_set(problem, ERR_INVALID,
-                          "the file contains binary data; expected text in UTF-8 or UTF-16");
     return ERR_OK;
 }
 
-enum err file_type_require_text(struct slice start, const char *path, const char *sql,
-                                struct errmsg *problem)
+enum err file_type_require_text(struct slice start, const char *charset, const char *path,
+                                const char *sql, struct errmsg *problem)
 {
     struct buf quoted;
     buf_init(&quoted, QUOTED_PATH_BYTES_MAX);
@@ -113,5 +98,12 @@ enum err file_type_require_text(struct slice start, const char *path, const char
         start.length = FILE_TYPE_START_BYTES;
     enum err error = describe(start, (const char *)quoted.bytes, sql, problem);
     buf_release(&quoted);
+    // In UTF-16 and UTF-32, zero bytes are part of ordinary characters.
+    bool is_utf8 = strcmp(transcode_take_mark(&start, charset), TRANSCODE_UTF8) == 0;
+    if (error == ERR_OK && is_utf8 && start.length > 0 &&
+        memchr(start.bytes, 0, start.length) != NULL)
+        return errmsg_set(problem, ERR_INVALID,
+                          "the file contains binary data; if it is text without a byte-order mark, "
+                          "name the character set of the file, as in --charset utf-16le");
     return error;
 }

@@ -10,10 +10,11 @@
 // The number of leading bytes that file_type_require_text examines.
 #define FILE_TYPE_START_BYTES 1024
 
-// Returns ERR_OK if `start` may be the beginning of a text file in any encoding. Otherwise returns
-// ERR_INVALID, with the file's type and the command that converts `path` in `problem`. For an
-// SQLite database, that command runs `sql`, which must not contain double quotes.
-WARN_UNUSED enum err file_type_require_text(struct slice start, const char *path, const char *sql,
+// Returns ERR_OK if `start` may be the beginning of a text file in `charset`, or with a byte-order
+// mark. Otherwise returns ERR_INVALID, with the file's type and the command that converts `path` in
+// `problem`. For an SQLite database, that command runs `sql`, which must not contain double quotes.
+WARN_UNUSED enum err file_type_require_text(struct slice start, const char *charset,
+                                            const char *path, const char *sql,
                                             struct errmsg *problem);
 
 #endif

@@ -8,7 +8,7 @@ enum { CHUNK_BYTES = 64 << 10 };
 
 void input_init(struct input *input, FILE *stream)
 {
-    *input = (struct input){.stream = stream, .charset = CHARSET_UTF8};
+    *input = (struct input){.stream = stream};
     buf_init(&input->buffer, SIZE_MAX);
     buf_init(&input->undecoded, SIZE_MAX);
 }
@@ -23,26 +23,26 @@ void input_release(struct input *input)
 {
     buf_release(&input->buffer);
     buf_release(&input->undecoded);
+    if (input->is_transcoded)
+        transcoder_close(&input->transcoder);
+    input->is_transcoded = false;
 }
 
 // Moves all complete characters from `undecoded` to `buffer`.
 static void decode_input(struct input *input)
 {
-    size_t used = 0;
-    bool valid =
-        charset_convert_utf16(buf_slice(&input->undecoded), input->charset, &input->buffer, &used);
-    buf_consume(&input->undecoded, used);
-    if (input->error == ERR_OK &&
-        (!valid || (input->stream == NULL && input->undecoded.length > 0))) {
-        input->error = errmsg_set(&input->problem, ERR_INVALID,
-                                  "the text is malformed UTF-16; save the file as UTF-8");
+    struct slice rest = buf_slice(&input->undecoded);
+    if (input->error == ERR_OK)
+        input->error = transcoder_convert(&input->transcoder, &rest, input->stream == NULL,
+                                          &input->buffer, &input->problem);
+    buf_consume(&input->undecoded, input->undecoded.length - rest.length);
+    if (input->error != ERR_OK)
         input->stream = NULL;
-    }
 }
 
 static void read_chunk(struct input *input)
 {
-    struct buf *target = input->charset == CHARSET_UTF8 ? &input->buffer : &input->undecoded;
+    struct buf *target = input->is_transcoded ? &input->undecoded : &input->buffer;
     uint8_t *chunk = buf_extend(target, CHUNK_BYTES);
     size_t length = fread(chunk, 1, CHUNK_BYTES, input->stream);
     target->length -= CHUNK_BYTES - length;
@@ -55,7 +55,7 @@ static void read_chunk(struct input *input)
                                   "cannot copy the input to a temporary file: %s", strerror(errno));
     if (length < CHUNK_BYTES || input->error != ERR_OK)
         input->stream = NULL;
-    if (input->charset != CHARSET_UTF8)
+    if (input->is_transcoded)
         decode_input(input);
 }
 
@@ -77,13 +77,14 @@ void input_skip(struct input *input, size_t length)
         input->window = slice_of(input->window.bytes + length, input->window.length - length);
 }
 
-void input_decode_text(struct input *input)
+void input_decode_text(struct input *input, const char *charset)
 {
-    size_t mark_bytes = 0;
-    input->charset = charset_detect(input_peek(input, CHARSET_MARK_BYTES_MAX), &mark_bytes);
-    input_skip(input, mark_bytes);
-    if (input->charset == CHARSET_UTF8)
+    input_peek(input, TRANSCODE_MARK_BYTES_MAX);
+    charset = transcode_take_mark(&input->window, charset);
+    if (input->error != ERR_OK || strcmp(charset, TRANSCODE_UTF8) == 0)
         return;
+    input->error = transcoder_open(&input->transcoder, charset, &input->problem);
+    input->is_transcoded = input->error == ERR_OK;
     buf_append_slice(&input->undecoded, input->window);
     buf_clear(&input->buffer);
     decode_input(input);

@@ -8,7 +8,7 @@
 #ifndef BRUSIO_BASE_INPUT_H
 #define BRUSIO_BASE_INPUT_H
 
-#include "base/charset.h"
+#include "base/transcode.h"
 
 #include <stdio.h>
 
@@ -17,10 +17,11 @@ struct input {
     FILE *copy;          // optional file that gets a copy of every byte read; borrowed
     struct slice window; // the unconsumed bytes; borrows from `buffer` or the caller's slice
     struct buf buffer;
-    struct buf undecoded; // start of a UTF-16 character that continues in the next chunk
-    enum charset charset;
-    uint64_t bytes_read; // bytes read from the stream, before decoding
-    enum err error;      // ERR_IO, or ERR_INVALID for malformed UTF-16
+    bool is_transcoded;
+    struct transcoder transcoder;
+    struct buf undecoded; // the start of a character that continues in the next chunk
+    uint64_t bytes_read;  // bytes read from the stream, before decoding
+    enum err error;       // ERR_IO, or ERR_INVALID for text that cannot be converted
     struct errmsg problem;
 };
 
@@ -29,8 +30,9 @@ void input_init(struct input *input, FILE *stream);
 void input_init_slice(struct input *input, struct slice bytes);
 void input_release(struct input *input);
 
-// Treats the rest of the input as text: skips a byte-order mark and converts UTF-16 to UTF-8.
-void input_decode_text(struct input *input);
+// Treats the rest of the input as text: converts it to UTF-8 from the character set of its
+// byte-order mark, or else from `charset`, which is borrowed.
+void input_decode_text(struct input *input, const char *charset);
 
 // Returns at least `length` unconsumed bytes, or fewer if the input ends first. The result borrows
 // from the input until the next call of input_peek or input_decode_text.

@@ -1,6 +1,7 @@
 #include "base/secret_file.h"
 
-#include "base/charset.h"
+#include "base/text.h"
+#include "base/transcode.h"
 
 #include <ctype.h>
 
@@ -76,20 +77,20 @@ static struct slice first_line(struct slice text)
     size_t length = 0;
     while (length < text.length && text.bytes[length] != '\n' && text.bytes[length] != '\r')
         length++;
-    return charset_trim(slice_of(text.bytes, length));
+    return text_trim(slice_of(text.bytes, length));
 }
 
 enum err secret_file_parse(struct slice bytes, struct buf *scratch, struct slice *out,
                            struct errmsg *problem)
 {
     struct slice text;
-    enum err error = charset_read(bytes, scratch, &text, problem);
+    enum err error = transcode_text(bytes, TRANSCODE_UTF8, scratch, &text, problem);
     if (error != ERR_OK)
         return error;
     // Ignore trailing NUL bytes, because some programs write a C string with its terminator.
     while (text.length > 0 && text.bytes[text.length - 1] == '\0')
         text.length--;
-    text = charset_trim(text);
+    text = text_trim(text);
     if (text.length == 0)
         return errmsg_set(problem, ERR_INVALID, "it is empty");
     *out = first_line(text);

@@ -1,7 +1,7 @@
 // Parses the contents of a file that holds a secret: a token, a cluster key or a password.
 //
 // The secret is the first non-empty line, without surrounding whitespace. The file may be in any
-// encoding that charset.h accepts.
+// encoding that transcode.h accepts.
 //
 // A first line that is a comment or the header of a file format is easy to guess, so it is an
 // error. Such a line cannot simply be skipped, because earlier releases used it as the secret. A

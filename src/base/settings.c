@@ -1,9 +1,9 @@
 #include "base/settings.h"
 
-#include "base/charset.h"
 #include "base/check.h"
 #include "base/nearest.h"
 #include "base/text.h"
+#include "base/transcode.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -217,7 +217,7 @@ static enum err read_text(const char *path, struct buf *bytes, struct buf *room,
     const char *reason;
     enum err error = read_bytes(path, bytes, why);
     if (error == ERR_OK)
-        error = charset_read(buf_slice(bytes), room, text, why);
+        error = transcode_text(buf_slice(bytes), TRANSCODE_UTF8, room, text, why);
     if (error == ERR_OK && !text_is_clean(*text, "\t\r\n", &at, &reason))
         error = errmsg_set(why, ERR_INVALID, "byte %zu: %s", at + 1, reason);
     return error;

@@ -30,6 +30,17 @@ bool text_begins(struct slice text, const char *word)
     return true;
 }
 
+struct slice text_trim(struct slice text)
+{
+    static const char blanks[] = " \t\r\n";
+    while (text.length > 0 && memchr(blanks, text.bytes[0], sizeof blanks - 1) != NULL)
+        text = slice_of(text.bytes + 1, text.length - 1);
+    while (text.length > 0 &&
+           memchr(blanks, text.bytes[text.length - 1], sizeof blanks - 1) != NULL)
+        text.length--;
+    return text;
+}
+
 void text_append_hex(struct buf *out, struct slice bytes)
 {
     for (size_t i = 0; i < bytes.length; i++) {

@@ -40,6 +40,9 @@ int text_escape_value(struct slice text, size_t at);
 // Does `text` begin with `word`, the case of letters aside? `word` is in lower case.
 bool text_begins(struct slice text, const char *word);
 
+// Returns `text` without leading and trailing spaces, tabs and line ends.
+struct slice text_trim(struct slice text);
+
 // Lower case.
 void text_append_hex(struct buf *out, struct slice bytes);
 

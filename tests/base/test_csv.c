@@ -55,7 +55,7 @@ TEST(test_csv__streams_utf16_across_chunks)
     buf_append_u8(&file, 'x'); // half a character
     FILE *stream = fmemopen(file.bytes, file.length, "r");
     input_init(&input, stream);
-    input_decode_text(&input);
+    input_decode_text(&input, TRANSCODE_UTF8);
     csv_init_input(&csv, &input, ',');
     while (csv_next(&csv))
         assert_true(csv.cell_count == 2 &&

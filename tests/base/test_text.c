@@ -85,3 +85,10 @@ TEST(test_text__compares_beginnings_whatever_the_case)
     assert_false(text_begins(slice_of_text("magne"), "magnet"));
     assert_false(text_begins(slice_of_text("[a"), "{a"));
 }
+
+TEST(test_text__trims_blanks_and_line_ends)
+{
+    assert_true(slice_equal(text_trim(slice_of_text(" \t a b\r\n\n")), slice_of_text("a b")));
+    assert_int_equal(text_trim(slice_of_text(" \r\n")).length, 0);
+    assert_int_equal(text_trim(slice_of(NULL, 0)).length, 0);
+}

@@ -31,6 +31,9 @@ test("a table is imported, found by its file name, exported and imported again",
         await page.getByText("Options", { exact: true }).click();
         await page.getByLabel("Dates such as").selectOption("day-first");
         await button(page, "Import").click();
+        await page.getByText("Nothing was imported").waitFor();
+        await page.getByText('these fields are not imported: "mood"').waitFor();
+        await button(page, "Accept the losses").click();
         await page.getByText("1 new, 0 updated, 0 unchanged").waitFor();
         await page.getByText("1 item could not be imported").waitFor();
         await page.getByText("Fields that were not imported: mood").waitFor();
@@ -50,4 +53,16 @@ test("a table is imported, found by its file name, exported and imported again",
             await importFile(page, `papers.${format}`, contents);
             await page.getByText("0 new, 0 updated, 1 unchanged").waitFor();
         }
+    }));
+
+test("a table that is not UTF-8 needs its character set", () =>
+    withSession(here, async (page) => {
+        await page.goto(`${here}/#/links/import/cities`);
+        await importFile(page, "cities.csv", Buffer.from("url,note\nhttps://example.org/,\xa3\xf3d\x9f\n", "latin1"));
+        await page.getByText("line 2 is not valid UTF-8; name the character set of the file under Options").waitFor();
+        await page.getByText("Options", { exact: true }).click();
+        await page.getByLabel("Character set").selectOption("windows-1250");
+        await button(page, "Import").click();
+        await page.getByRole("status").getByRole("link", { name: "cities" }).click();
+        await page.getByText("\u0141\u00f3d\u017a").waitFor();
     }));

@@ -435,13 +435,14 @@ class Annotations(unittest.TestCase):
             stream.write('<!DOCTYPE NETSCAPE-Bookmark-file-1>\r\n<DL><p>\r\n'
                          '<DT><A HREF="https://example.org/k%C3%A4se" ADD_DATE="1700000000" TAGS="a,b">K\u00e4se</A>\r\n'
                          '<DD>gut\r\n<DT><A HREF="">nothing</A>\r\n<DT><A HREF="example.org/undated">Undated</A>\r\n')
-        said = self.brusio(1, "annotate", "import", path, "--channel", "taken")
+        said = self.brusio(1, "annotate", "import", path, "--channel", "taken", "--ignore", "invalid_item")
         self.assertEqual(said, "imported 2 annotations: 2 created, 0 replaced, 0 unchanged\n"
                                "1 item skipped:\n  line 5 has no link\n")
         before = self.listed(1, channel="taken")
         self.assertEqual({note["text"]: (note["tags"], note["created"][:10]) for note in before if note["tags"]},
                          {"K\u00e4se\n\ngut": (["a", "b"], "2023-11-14")})
-        again = json.loads(self.brusio(1, "annotate", "import", path, "--channel", "taken", "--json"))
+        again = json.loads(self.brusio(1, "annotate", "import", path, "--channel", "taken", "--json",
+                                       "--ignore", "invalid_item"))
         self.assertEqual((again["items"], again["unchanged"], again["left_out"]), (2, 2, 1))
         self.assertEqual([{**note, "state": None} for note in self.listed(1, channel="taken")],
                          [{**note, "state": None} for note in before])
@@ -456,7 +457,8 @@ class Annotations(unittest.TestCase):
             "/1": {"type": "AnnotationPage", "next": {"id": "/2"}, "items": notes[:2]},
             "/2": {"type": "AnnotationPage", "next": "?page=3", "items": notes[2:3]},
             "/2?page=3": {"type": "AnnotationPage", "next": "http://127.0.0.1:1/elsewhere", "items": notes[3:]}}
-        said = self.brusio(1, "annotate", "import", web.address + "/all", "--channel", "paged")
+        said = self.brusio(1, "annotate", "import", web.address + "/all", "--channel", "paged",
+                           "--ignore", "partial_listing")
         self.assertEqual(said, "imported 4 annotations: 4 created, 0 replaced, 0 unchanged\n"
                                "the document continues at http://127.0.0.1:1/elsewhere: import that URL too\n")
         self.assertEqual(web.asked, ["/all", "/1", "/2", "/2?page=3"])

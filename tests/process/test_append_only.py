@@ -131,7 +131,7 @@ class AppendOnlyTest(test_redis.RedisTest):
         directory = self.write_parts(commands("SELECT 3", "INCR third"), commands("INCR zero"))
         self.cluster.succeed("import", directory)
         self.assertEqual(self.target.keys(), [b"zero"])
-        self.cluster.succeed("import", directory, "--keyspace", "default", "--replace")
+        self.cluster.succeed("import", directory, "--keyspace", "default", "--replace", "--ignore", "other_database")
         self.assertEqual(self.target.keys(), [b"third"])
 
     def test_an_incomplete_tail_is_dropped(self) -> None:

@@ -42,9 +42,9 @@ class MovedChannels(unittest.TestCase):
         answer = network.client(1).ask("GET", "/v1/annotations?channel=" + channel)
         return {note["text"]: note for note in answer.json()["annotations"]} if answer.status == 200 else {}
 
-    def counts(self, network: daemons.Daemons, path: str) -> list[int]:
+    def counts(self, network: daemons.Daemons, path: str, *options: str) -> list[int]:
         """Created, unchanged, foreign, unproven."""
-        answer = self.brusio(network, "annotate", "import", path)
+        answer = self.brusio(network, "annotate", "import", path, *options)
         return [answer[name] for name in ("created", "unchanged", "foreign", "unproven")]
 
     def test_notes_keep_what_their_authors_signed(self) -> None:
@@ -94,7 +94,7 @@ class MovedChannels(unittest.TestCase):
         second["id"] = second["id"][:-4] + "0000"
         with open(path, "w", encoding="utf-8") as stream:
             json.dump(document, stream)
-        self.assertEqual(self.counts(self.new, path), [0, 0, 0, 2])
+        self.assertEqual(self.counts(self.new, path, "--ignore", "unproven"), [0, 0, 0, 2])
 
     def digest(self, network: daemons.Daemons) -> Any:
         return self.brusio(network, "digest", "--keyspace", "annotations/saved")["keyspaces"]

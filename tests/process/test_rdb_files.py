@@ -64,7 +64,8 @@ class RdbFileTest(test_redis.RedisTest):
         for release, warnings in WARNINGS.items():
             with self.subTest(release):
                 client.flushdb()
-                report = self.cluster.succeed("--json", "import", os.path.join(FOLDER, release + ".rdb")).json()
+                report = self.cluster.succeed("--json", "import", os.path.join(FOLDER, release + ".rdb"),
+                                              "--ignore", "array,stream_producers").json()
                 self.assertEqual(sorted((each["code"], each["key"]) for each in report["warnings"]), warnings)
                 imported, expected = contents(client), dict(filled)
                 self.assertEqual(client.pfcount("visitors"), SIZE)

@@ -153,8 +153,20 @@ class MigrationTest(test_redis.RedisTest):
         self.source.rpush("huge element", *range(LARGE), b"x" * (9 << 20))
         self.source.execute_command("FUNCTION", "LOAD", library("long") + " " * (2 << 20))
         self.clients(2)[0].set("elsewhere", 1)
-        report = self.cluster.succeed("--json", "import", "-", "--keyspace", "default",
-                                      standard_input=pathlib.Path(self.save()).read_bytes()).json()
+        self.source.execute_command("FUNCTION", "LOAD", library("added"))
+        self.source.execute_command("FUNCTION", "LOAD", library("changed", 2))
+        self.target.execute_command("FUNCTION", "LOAD", library("changed", 1))
+        self.target.set("old", 1)
+        path, keyspaces = self.save(), self.cluster.succeed("keyspaces").output.count("\n")
+        for options in ((), ("--keyspace", "default", "--ignore", "too_large,long_key,other_database")):
+            ran = self.cluster.command("import", path, "--replace", *options)
+            self.assertEqual((ran.status, self.target.keys()), (4, [b"old"]), ran)
+            self.assertEqual(self.cluster.succeed("keyspaces").output.count("\n"), keyspaces)
+            self.assertEqual(len(self.target.execute_command("FUNCTION", "LIST")), 1)
+            self.assertEqual(self.target.execute_command("FCALL", "changed", 0), 1)
+        report = self.cluster.succeed("--json", "import", "-", "--keyspace", "default", "--replace",
+                                      "--ignore", "too_large,long_key,other_database,function",
+                                      standard_input=pathlib.Path(path).read_bytes()).json()
         self.assertEqual(sorted((warning["code"], warning.get("key", "")) for warning in report["warnings"]),
                          [("function", ""), ("long_key", ""), ("other_database", ""), ("too_large", "huge element")])
         self.assertEqual((report["keys"], self.target.keys()), (1, [b"kept"]))

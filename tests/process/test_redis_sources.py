@@ -39,10 +39,12 @@ class SourceTest(test_redis.RedisTest):
         self.connect(server).mset(dict.fromkeys(KEYS, "old"))
         return server
 
-    def imported(self, source: str, **how: typing.Any) -> list[str]:
+    def imported(self, source: str, *options: str, **how: typing.Any) -> list[str]:
         """Checks that all keys arrive, and returns the codes of the warnings."""
         self.target.flushall()
-        report = self.cluster.succeed("--json", "import", source, **how).json()
+        if "--ignore" in options:
+            self.assertEqual((self.cluster.command("import", source, **how).status, self.target.dbsize()), (4, 0))
+        report = self.cluster.succeed("--json", "import", source, *options, **how).json()
         self.assertEqual((report["keys"], sorted(self.target.keys())), (len(KEYS), sorted(KEYS)))
         return [warning["code"] for warning in report["warnings"] if warning["code"] != "unsupported_command"]
 
@@ -72,7 +74,7 @@ class SourceTest(test_redis.RedisTest):
     def test_all_shards_of_a_cluster_are_imported(self) -> None:
         servers, clients = self.start_shards()
         url = f"redis://127.0.0.1:{servers[1].port}"
-        self.assertEqual(self.imported(url), ["missing_slots"])
+        self.assertEqual(self.imported(url, "--ignore", "missing_slots"), ["missing_slots"])
         clients[1].execute_command("CLUSTER", "ADDSLOTS", 16383)
         self.assertEqual(self.imported(url), [])
         self.assertIn("compared 100 keys", self.cluster.succeed("import", url, "--compare").output)
@@ -107,7 +109,7 @@ class SourceTest(test_redis.RedisTest):
         client = self.connect(server)
         client.execute_command("ACL", "SETUSER", "replica", "on", ">secret", "+psync", "+replconf", "+ping")
         url = f"valkey://replica:secret@127.0.0.1:{server.port}"
-        self.assertEqual(self.imported(url), ["unknown_shards"])
+        self.assertEqual(self.imported(url, "--ignore", "unknown_shards"), ["unknown_shards"])
         client.execute_command("ACL", "SETUSER", "replica", "+cluster|nodes")
         self.assertEqual(self.imported(url), [])
         client.execute_command("ACL", "SETUSER", "replica", "+info", "+scan")
@@ -119,7 +121,7 @@ class SourceTest(test_redis.RedisTest):
         server = self.start_filled(*(word for name in hidden for word in ("--rename-command", name, "")))
         url = f"redis://127.0.0.1:{server.port}"
         self.connect(server).expire(KEYS[0], 9000)
-        self.assertEqual(self.imported(url), ["unknown_functions", "scanned"])
+        self.assertEqual(self.imported(url, "--ignore", "unknown_functions"), ["unknown_functions", "scanned"])
         self.assertIn(self.target.ttl(KEYS[0]), range(8000, 9001))
         self.assertEqual(self.cluster.command("import", url, "--compare").status, 4)
         self.cluster.succeed("import", url, "--compare", "--ignore", "unknown_functions")

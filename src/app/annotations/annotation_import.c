@@ -151,8 +151,10 @@ static enum annotation_claim claim_of_other(struct annotation_import *import, co
     out->proof = first_proof(import, &proof, out);
     if (annotation_proof_read(out->proof, &proof) != ERR_OK)
         return ANNOTATION_UNPROVEN;
-    if (proof.space == here)
-        return ANNOTATION_FOREIGN; // it was said here first
+    if (proof.space == here) {
+        out->id = proof.id; // it was first written here, under this id
+        return ANNOTATION_FOREIGN;
+    }
     struct annotation_id original = out->id;
     move_parent(import, own, out);
     adopt(import, own, out);

@@ -1,8 +1,9 @@
 // `brusio import`. It reads the file twice: the first pass checks every row and finds the repeated
-// keys, and the second pass writes. A file with an error therefore changes nothing. The snapshots
-// of a Redis server or cluster are first downloaded to a temporary file. With --compare, the
-// second pass only reads. With --follow, the server's replication stream comes after it, and the
-// commands of an append-only file take the same path.
+// keys, and the second pass writes. A file with an error therefore changes nothing, and neither
+// does one that would lose data (key_report.h). The snapshots of a Redis server or cluster are
+// first downloaded to a temporary file. With --compare, the second pass only reads. With --follow,
+// the server's replication stream comes after it, and the commands of an append-only file take the
+// same path.
 #include "cli/backup/dump_commands.h"
 
 #include "base/check.h"
@@ -51,6 +52,7 @@ struct import {
     off_t start;    // the offset at which the second pass begins
     uint64_t bytes; // the size of the input, measured in the first pass
     struct repeated_keys repeated;
+    uint64_t content;                   // the hash of the current key's chunks so far
     bool is_snapshot;                   // the input is an RDB file
     struct redis_snapshot source;       // describes a download, and has the defaults for a file
     struct import_databases *databases; // borrowed
@@ -73,9 +75,8 @@ struct import {
     _Atomic uint64_t written;
     _Atomic uint64_t existing; // existing keys that --if-absent left unchanged
     struct import_compare *compare;
-    uint64_t ignored;
-    bool ignores_in_vain; // --ignore is given, but the input turns out not to need it
-    bool is_refused;      // the import has not begun, because it would have left differences
+    uint64_t ignored; // the kinds of warnings that the user accepts
+    bool is_refused;  // the import has not begun, because it would have lost data
 };
 
 static bool is_append_only(const struct import *import)
@@ -88,11 +89,39 @@ static bool applies_commands(const struct import *import)
     return import->follows || is_append_only(import);
 }
 
-// A command for a key that was skipped would create only a part of its value. An import that
-// applies commands therefore counts its differences from Redis, as a comparison does.
+// An import that applies commands must end with an exact copy, so it counts its differences from
+// Redis, as a comparison does.
 static bool counts_differences(const struct import *import)
 {
     return applies_commands(import) || import->compares;
+}
+
+static void accept_warning(struct import *import, enum key_warning_kind kind)
+{
+    import->ignored |= UINT64_C(1) << kind;
+}
+
+static bool is_accepted(const struct import *import, enum key_warning_kind kind)
+{
+    return (import->ignored >> kind & 1) != 0;
+}
+
+// Returns whether the warning makes the import fail unless it is accepted.
+static bool is_difference(const struct import *import, const struct key_warning *warning)
+{
+    enum key_warning_effect effect = key_warning_effect(warning);
+    return effect == KEY_EFFECT_LOSS ||
+           (effect == KEY_EFFECT_DIFFERENCE && counts_differences(import));
+}
+
+static uint64_t count_differences(const struct import *import, const struct key_report *report)
+{
+    uint64_t count = 0;
+    for (size_t i = 0; i < report->count; i++)
+        if (is_difference(import, &report->warnings[i]) &&
+            !is_accepted(import, report->warnings[i].kind))
+            count += report->warnings[i].count;
+    return count;
 }
 
 // A key that is overdue in a snapshot may have its TTL extended by a later command.
@@ -153,6 +182,8 @@ static enum err describe_problem(const struct import *import, enum err error, co
 static enum err read_input(struct import *import)
 {
     struct key_reader *reader = &import->reader;
+    if (options_have(&import->session->options, OPTION_CHARSET))
+        reader->charset = import->session->options.text[OPTION_CHARSET];
     import->is_snapshot = rdb_file_is_next(&reader->input);
     if (!import->is_snapshot && is_append_only(import))
         return ERR_OK;
@@ -250,8 +281,7 @@ static enum err classify_input(struct import *import)
     if (is_append_only(import) || import->follows || reader->input.error != ERR_OK)
         return error;
     if (!import->is_snapshot) {
-        bool is_plain = error == ERR_OK && !import->has_collections &&
-                        !options_have(&import->session->options, OPTION_IGNORE);
+        bool is_plain = error == ERR_OK && !import->has_collections;
         return may_be_log && !is_plain ? switch_to_append_only(import) : error;
     }
     if (error == ERR_OK && reader->commands_offset > 0)
@@ -270,12 +300,16 @@ static enum err check_commands(struct import *import)
     if (import->is_snapshot)
         first->start += reader->commands_offset > 0 ? reader->commands_offset : import->bytes;
     // Other applications may use the same cluster.
-    import->ignored |= UINT64_C(1) << KEY_WARNING_UNUSED_KEYSPACE;
+    accept_warning(import, KEY_WARNING_UNUSED_KEYSPACE);
     enum err error =
         import_replay_check(&import->log, import->session, import->databases,
                             &import->source.database, &import->logged_commands, &reader->problem);
     key_report_add(&import->early_warnings, KEY_WARNING_TRUNCATED, 0, import->log.dropped_bytes);
     import->early_warnings.is_of_snapshot = true;
+    // With --keyspace, the first pass has also marked the databases whose commands are skipped.
+    for (int64_t number = 0; number < RDB_DATABASES_MAX && import->source.database >= 0; number++)
+        if (import->databases->is_wanted[number] && number != import->source.database)
+            key_report_add(&reader->report, KEY_WARNING_OTHER_DATABASE, 0, 1);
     return error;
 }
 
@@ -283,6 +317,8 @@ static enum err check_file(struct import *import, struct errmsg *detail)
 {
     struct key_reader *reader = &import->reader;
     key_reader_init(reader, import->file, reading_time_ms(import), note_imported_key, import);
+    if (import->source.database >= 0) // the URL selects it
+        accept_warning(import, KEY_WARNING_OTHER_DATABASE);
     if (import->databases->takes_one)
         import->source.database = import->databases->only;
     CHECK(json_object_clear(import->functions->wanted) == 0);
@@ -297,6 +333,10 @@ static enum err check_file(struct import *import, struct errmsg *detail)
         errmsg_set(&reader->problem, error, "%.160s: %.300s", import->log.parts[0].path,
                    reason.text);
     }
+    if (error == ERR_OK && (import->is_snapshot || is_append_only(import)) &&
+        options_have(&import->session->options, OPTION_CHARSET))
+        error = errmsg_set(&reader->problem, ERR_INVALID,
+                           "--charset applies only to text files, but this one is binary");
     if (error == ERR_OK && is_append_only(import))
         error = check_commands(import);
     return error == ERR_OK ? ERR_OK
@@ -402,6 +442,22 @@ static enum err fail_changed(struct key_reader *reader)
                       "the file has changed while it was being read");
 }
 
+// Among Redis commands, a later one is meant to overwrite an earlier one.
+static enum err note_repetition(void *context, struct key_reader *reader,
+                                const struct snapshot_entry *entry)
+{
+    struct import *import = context;
+    if (import->repeated.count == 0 || reader->has_commands)
+        return ERR_OK;
+    struct chunk_header chunk = snapshot_entry_chunk(entry);
+    import->content =
+        (chunk.position > 0 ? import->content : 0) + snapshot_entry_summand(entry).low;
+    if (chunk.is_last &&
+        repeated_keys_differs(&import->repeated, entry->key, reader->entry_count, import->content))
+        key_reader_warn(reader, KEY_WARNING_REPEATED);
+    return ERR_OK;
+}
+
 static enum err import_entry(void *context, struct key_reader *reader,
                              const struct snapshot_entry *entry)
 {
@@ -409,11 +465,10 @@ static enum err import_entry(void *context, struct key_reader *reader,
     show_progress(import);
     if (import->is_snapshot && import->databases->keyspaces[entry->keyspace] == NULL)
         return fail_changed(reader);
-    if (!import->is_snapshot &&
-        repeated_keys_is_replaced(&import->repeated, entry->key, reader->entry_count))
-        key_report_add(&reader->report, KEY_WARNING_REPEATED, reader->line,
-                       snapshot_entry_chunk(entry).is_last);
-    else if (interrupt_seen() || !submit_import_batch(import, entry))
+    CHECK(note_repetition(import, reader, entry) == ERR_OK);
+    bool is_replaced =
+        repeated_keys_is_replaced(&import->repeated, entry->key, reader->entry_count);
+    if (interrupt_seen() || (!is_replaced && !submit_import_batch(import, entry)))
         return errmsg_set(&reader->problem, ERR_TIMEOUT, "interrupted");
     return applies_commands(import) ? follower_apply(&import->follower, &reader->problem) : ERR_OK;
 }
@@ -433,6 +488,17 @@ static enum err read_again(struct import *import, key_visit *visit)
     enum err error = read_input(import);
     key_reader_release(reader);
     return error;
+}
+
+// The first pass knows only which keys may be repeated. If there are any, a further pass tells
+// whether a value would be lost.
+static enum err check_repetitions(struct import *import, struct errmsg *detail)
+{
+    if (import->repeated.count == 0 || import->reader.has_commands || is_append_only(import))
+        return ERR_OK;
+    enum err error = read_again(import, note_repetition);
+    return error == ERR_OK ? ERR_OK
+                           : describe_problem(import, error, "No keys were imported.", detail);
 }
 
 static enum err write_file(struct import *import, struct errmsg *detail)
@@ -503,14 +569,6 @@ static enum err compare_file(struct import *import, struct errmsg *detail)
 
 // --- the report
 
-static uint64_t count_differences(const struct import *import, const struct key_report *report)
-{
-    uint64_t count = 0;
-    for (size_t i = 0; i < report->count && counts_differences(import); i++)
-        count += key_warning_differences(&report->warnings[i], import->ignored);
-    return count;
-}
-
 static void print_import_json(const struct import *import, const char *status, struct buf *message)
 {
     const struct key_report *report = &import->reader.report;
@@ -541,7 +599,7 @@ static void print_import_json(const struct import *import, const char *status, s
         members_put(object, "databases", import_databases_json(import->databases));
     if (applies_commands(import))
         members_put_number(object, "commands", import->follower.commands);
-    if (counts_differences(import))
+    if (counts_differences(import) || import->is_refused)
         members_put_number(object, "differences", count_differences(import, report));
     output_json(object);
 }
@@ -556,13 +614,32 @@ static void print_warnings(const struct import *import, const struct key_report 
         const struct key_warning *warning = &report->warnings[i];
         buf_clear(&message);
         key_warning_append(&message, report, warning);
-        if (counts_differences(import) && key_warning_differences(warning, 0) > 0)
+        if (is_difference(import, warning))
             buf_append_format(&message, " [%s]", key_warning_code(warning));
         fputs("brusio: warning: ", stderr);
         output_printable(stderr, buf_slice(&message));
         fputc('\n', stderr);
     }
     buf_release(&message);
+}
+
+static void print_refusal(const struct import *import)
+{
+    const struct key_report *report = &import->reader.report;
+    const char *separator = " ";
+    uint64_t printed = 0;
+    fprintf(stderr,
+            "brusio: no keys were imported, because data would be lost or differ from the source; "
+            "remove the causes, or accept them with --ignore");
+    for (size_t i = 0; i < report->count; i++) {
+        const struct key_warning *warning = &report->warnings[i];
+        if (!is_difference(import, warning) || (printed >> warning->kind & 1) != 0)
+            continue;
+        fprintf(stderr, "%s%s", separator, key_warning_code(warning));
+        printed |= UINT64_C(1) << warning->kind;
+        separator = ",";
+    }
+    fputc('\n', stderr);
 }
 
 static void print_import_text(const struct import *import)
@@ -572,9 +649,7 @@ static void print_import_text(const struct import *import)
     uint64_t differences = count_differences(import, &import->reader.report);
     print_warnings(import, &import->reader.report, import->early_warnings.count);
     if (import->is_refused) {
-        fputs("brusio: no keys were imported, because the copy would differ from Redis; remove "
-              "the causes, or accept them with --ignore and the codes in brackets\n",
-              stderr);
+        print_refusal(import);
         return;
     }
     if (existing > 0)
@@ -619,34 +694,35 @@ static enum err check_keyspace(struct session *session, struct slice entries, st
     return kv_put_many(&session->client, session_keyspace(session), entries, &written, detail);
 }
 
-static enum err warn_of_source(struct import *import, struct errmsg *detail)
+static void warn_of_source(struct import *import)
 {
     const struct redis_snapshot *source = &import->source;
-    struct client *client = &import->session->client;
     struct key_report *report = &import->early_warnings;
     key_report_add(report, KEY_WARNING_MISSING_SLOTS, 0, source->missing_slots);
     key_report_add(report, KEY_WARNING_UNKNOWN_SHARDS, 0, source->may_be_shard);
     key_report_add(report, KEY_WARNING_UNKNOWN_FUNCTIONS, 0, source->hides_functions);
-    if (import->compares)
-        return ERR_OK;
-    key_report_add(report, KEY_WARNING_SCANNED, 0, source->is_scanned);
-    enum err error =
-        import_survey(client, KEYSPACE_DEFAULT, buf_slice(&source->info), report, detail);
+    key_report_add(report, KEY_WARNING_SCANNED, 0, source->is_scanned && !import->compares);
+}
+
+static enum err survey_source(struct import *import, struct errmsg *detail)
+{
+    struct slice info = buf_slice(&import->source.info);
+    struct client *client = &import->session->client;
+    struct key_report *report = &import->early_warnings;
+    enum err error = import_survey(client, KEYSPACE_DEFAULT, info, report, detail);
     // A scoped token must ask in one of its own keyspaces.
     for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_FORBIDDEN; number++)
         if (import->databases->keyspaces[number] != NULL)
-            error = import_survey(client, import->databases->keyspaces[number],
-                                  buf_slice(&source->info), report, detail);
+            error =
+                import_survey(client, import->databases->keyspaces[number], info, report, detail);
     return error == ERR_FORBIDDEN || error == ERR_INVALID ? ERR_OK : error;
 }
 
-// The reader still has the warnings of the first pass. Finding a difference only at the end would
-// prolong the time for which the application is stopped.
-static bool would_differ(const struct import *import)
+// Call it before the second pass, while the reader still has the warnings of the first.
+static bool must_refuse(const struct import *import)
 {
-    return applies_commands(import) && count_differences(import, &import->early_warnings) +
-                                               count_differences(import, &import->reader.report) >
-                                           0;
+    return !import->compares && (count_differences(import, &import->early_warnings) > 0 ||
+                                 count_differences(import, &import->reader.report) > 0);
 }
 
 static enum err prepare_functions(struct import *import, struct errmsg *detail)
@@ -660,27 +736,34 @@ static enum err prepare_functions(struct import *import, struct errmsg *detail)
                       (wants_equal && knows_all ? FUNCTIONS_EXTRA : 0u);
     enum err error = import_functions_compare(import->functions, client, checks,
                                               &import->early_warnings, detail);
-    if (error != ERR_OK || import->compares || import->dry_run || would_differ(import))
+    if (error != ERR_OK || import->compares || import->dry_run || must_refuse(import))
         return error;
-    return import_functions_copy(import->functions, client, &import->early_warnings, detail);
+    return is_accepted(import, KEY_WARNING_REFUSED_FUNCTION)
+               ? import_functions_copy(import->functions, client, &import->early_warnings, detail)
+               : import_functions_copy_all(import->functions, client, &import->early_warnings,
+                                           detail);
 }
 
 static enum err prepare_databases(struct import *import, struct errmsg *detail)
 {
     struct errmsg reason = {""};
     import->databases->gets_commands = applies_commands(import);
+    warn_of_source(import);
+    // An import that will be refused continues as a dry run, to report all its causes at once.
+    if (must_refuse(import))
+        import->session->options.given |= OPTION_BIT(OPTION_DRY_RUN);
     enum err error = import_databases_prepare(import->databases, import->session,
                                               import->source.database, &reason);
     if (error == ERR_OK)
         error = import_databases_warn(import->databases, import->session, &import->early_warnings,
                                       &reason);
-    if (error == ERR_OK)
-        error = warn_of_source(import, &reason);
+    if (error == ERR_OK && !import->compares)
+        error = survey_source(import, &reason);
     if (error == ERR_OK)
         error = prepare_functions(import, &reason);
     if (error == ERR_OK)
         print_warnings(import, &import->early_warnings, 0);
-    if (error == ERR_OK && !import->dry_run && !applies_commands(import))
+    if (error == ERR_OK && !import->dry_run && !applies_commands(import) && !must_refuse(import))
         error = import_databases_flush(import->databases, &import->session->client, &reason);
     return error == ERR_OK
                ? ERR_OK
@@ -729,12 +812,15 @@ static enum err write_and_apply(struct import *import, struct errmsg *detail)
                           : "The copy is incomplete. To start over, use --replace.");
 }
 
-static void refuse_to_follow(struct import *import)
+static void refuse_import(struct import *import)
 {
     struct key_report report = import->early_warnings;
+    import->is_refused = true;
+    if (!import->is_snapshot && !is_append_only(import))
+        return;
     key_report_merge(&report, &import->reader.report);
     import->reader.report = report;
-    import->reader.report.is_of_snapshot = import->is_refused = true;
+    import->reader.report.is_of_snapshot = true;
 }
 
 static enum err run(struct import *import, struct errmsg *detail)
@@ -744,17 +830,14 @@ static enum err run(struct import *import, struct errmsg *detail)
         error = check_keyspace(import->session, slice_of_text(""), detail);
     if (error == ERR_OK)
         error = check_file(import, detail);
-    import->ignores_in_vain = error == ERR_OK &&
-                              options_have(&import->session->options, OPTION_IGNORE) &&
-                              !counts_differences(import);
-    if (import->ignores_in_vain)
-        return ERR_INVALID;
+    if (error == ERR_OK)
+        error = check_repetitions(import, detail);
     if (error == ERR_OK && import->probe.length > 0)
         error = check_keyspace(import->session, buf_slice(&import->probe), detail);
     if (error == ERR_OK && (import->is_snapshot || is_append_only(import)))
         error = prepare_databases(import, detail);
-    if (error == ERR_OK && would_differ(import))
-        refuse_to_follow(import);
+    if (error == ERR_OK && must_refuse(import))
+        refuse_import(import);
     if (error != ERR_OK || import->is_refused)
         return error;
     if (import->compares)
@@ -794,10 +877,7 @@ static bool import_once(struct session *session, struct lasting_state *state, en
         fclose(import.file);
     if (error == ERR_OK)
         print_report(&import, import.is_refused ? "refused" : "success");
-    if (import.ignores_in_vain)
-        *code = session_usage(session, "--ignore needs --follow, --compare or an append-only file");
-    else
-        *code = error == ERR_OK ? session_finish(session) : session_fail(session, error, &detail);
+    *code = error == ERR_OK ? session_finish(session) : session_fail(session, error, &detail);
     if (*code == EXIT_CODE_OK && count_differences(&import, &import.reader.report) > 0)
         *code = EXIT_CODE_CONDITION;
     append_only_release(&import.log);
@@ -820,7 +900,7 @@ enum exit_code import_command(struct session *session)
     if (options_have(options, OPTION_IGNORE) &&
         !key_warning_parse_differences(options->text[OPTION_IGNORE], &state.ignored))
         return session_usage(session, "--ignore takes the codes that the warnings show in "
-                                      "brackets, such as too_large,unused_keyspace");
+                                      "brackets, such as too_large,ignored_field");
     if (follows)
         follow_loop_catch_signal();
     import_functions_init(&state.functions);

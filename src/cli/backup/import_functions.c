@@ -108,6 +108,26 @@ static enum err fetch_stored(struct client *client, json_t *libraries, struct er
     return error == ERR_FORBIDDEN ? ERR_OK : error;
 }
 
+enum err import_functions_copy_all(struct import_functions *functions, struct client *client,
+                                   struct key_report *report, struct errmsg *detail)
+{
+    struct import_functions previous = {json_object(), functions->sent};
+    json_t *stored = json_object();
+    size_t warning_count = report->count;
+    enum err error =
+        json_object_size(functions->wanted) > 0 ? fetch_stored(client, stored, detail) : ERR_OK;
+    if (error == ERR_OK)
+        error = import_functions_copy(functions, client, report, detail);
+    for (void *at = json_object_iter(stored); at != NULL; at = json_object_iter_next(stored, at))
+        if (members_have(functions->sent, json_object_iter_key(at)))
+            json_object_set(previous.wanted, json_object_iter_key(at), json_object_iter_value(at));
+    if (error == ERR_OK && report->count > warning_count)
+        error = import_functions_copy(&previous, client, &(struct key_report){0}, detail);
+    json_decref(previous.wanted);
+    json_decref(stored);
+    return error;
+}
+
 enum err import_functions_compare(const struct import_functions *functions, struct client *client,
                                   unsigned checks, struct key_report *report, struct errmsg *detail)
 {

@@ -26,6 +26,11 @@ WARN_UNUSED enum err import_functions_copy(struct import_functions *functions,
                                            struct client *client, struct key_report *report,
                                            struct errmsg *detail);
 
+// Like import_functions_copy, but if Brusio refuses a library, the others are rolled back.
+WARN_UNUSED enum err import_functions_copy_all(struct import_functions *functions,
+                                               struct client *client, struct key_report *report,
+                                               struct errmsg *detail);
+
 enum function_check { FUNCTIONS_MISSING = 1 << 0, FUNCTIONS_EXTRA = 1 << 1 };
 
 // Reports the differences that `checks` selects. A scoped token sees no library in Brusio.

@@ -1,6 +1,6 @@
 #include "cli/client/redis_info.h"
 
-#include "base/charset.h"
+#include "base/text.h"
 
 // Removes the text up to the separator and the separator itself, and returns that text.
 static struct slice redis_info_take_until(struct slice *text, char separator)
@@ -15,7 +15,7 @@ bool redis_info_next(struct slice *info, const char *prefix, struct slice *name,
                      struct slice *value)
 {
     while (info->length > 0) {
-        *value = charset_trim(redis_info_take_until(info, '\n'));
+        *value = text_trim(redis_info_take_until(info, '\n'));
         struct slice field = redis_info_take_until(value, ':');
         if (slice_begins(field, slice_of_text(prefix))) {
             *name = slice_of(field.bytes + strlen(prefix), field.length - strlen(prefix));

@@ -1,4 +1,4 @@
-#include "base/charset.h"
+#include "base/text.h"
 #include "cli/client/client.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@ enum err target_add(struct target *target, const char *endpoint, struct errmsg *
     if (has_scheme && strncmp(endpoint, "http://", 7) != 0 && strncmp(endpoint, "https://", 8) != 0)
         return errmsg_set(detail, ERR_INVALID, "the endpoint '%s' must use http:// or https://",
                           endpoint);
-    struct slice text = charset_trim(slice_of_text(endpoint));
+    struct slice text = text_trim(slice_of_text(endpoint));
     size_t length = text.length;
     endpoint = (const char *)text.bytes;
     while (length > 0 && endpoint[length - 1] == '/')
@@ -35,7 +35,7 @@ enum err target_add(struct target *target, const char *endpoint, struct errmsg *
 
 enum err target_set_token(struct target *target, const char *token, struct errmsg *detail)
 {
-    struct slice text = charset_trim(slice_of_text(token));
+    struct slice text = text_trim(slice_of_text(token));
     size_t length = text.length;
     token = (const char *)text.bytes;
     if (length == 0 || length >= sizeof target->token)

@@ -1,6 +1,6 @@
 #include "cli/commands/txn_command.h"
 
-#include "base/charset.h"
+#include "base/transcode.h"
 #include "cli/commands/json_result.h"
 #include "cli/commands/outcome_commands.h"
 #include "json/members.h"
@@ -27,7 +27,7 @@ static enum err parse(struct slice input, json_t **out, struct errmsg *detail)
     if (input.length == 0)
         return errmsg_set(detail, ERR_INVALID, "the transaction is empty: give a JSON object");
     buf_init(&room, 2 * input.length);
-    enum err e = charset_read(input, &room, &text, detail);
+    enum err e = transcode_text(input, TRANSCODE_UTF8, &room, &text, detail);
     if (e == ERR_OK) {
         *out = json_loadb((const char *)text.bytes, text.length,
                           JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);

@@ -198,7 +198,8 @@ static enum err load_keys(const struct first_import *import, const char *cluster
                           import->path);
     return errmsg_set(detail, ERR_INVALID,
                       "cannot import all of %.200s, for the reasons above. To start without it, "
-                      "rename the file; 'brusio import FILE' then copies the keys that it can",
+                      "rename the file; 'brusio import --ignore' can then skip the keys that "
+                      "Brusio does not support",
                       import->path);
 }
 

@@ -1,8 +1,8 @@
 #include "cli/container/redis_config.h"
 
-#include "base/charset.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "base/transcode.h"
 #include "cli/util/file.h"
 #include "redis_format/words.h"
 
@@ -86,7 +86,7 @@ static enum err add_file(struct redis_config *config, const char *path, struct e
     buf_init(&converted, SIZE_MAX);
     enum err error = file_read(&bytes, path, detail);
     // Redis reads bytes, so comments may be in any encoding.
-    if (charset_read(buf_slice(&bytes), &converted, &text, NULL) != ERR_OK)
+    if (transcode_text(buf_slice(&bytes), TRANSCODE_UTF8, &converted, &text, NULL) != ERR_OK)
         text = buf_slice(&bytes);
     if (error == ERR_OK)
         error = redis_config_add_text(config, text, path, detail);
@@ -142,7 +142,7 @@ static struct slice take_line(struct slice *text)
     struct slice rest = slice_of(text->bytes + length, text->length - length);
     size_t ending = slice_begins(rest, slice_of_text("\r\n")) ? 2 : rest.length > 0;
     *text = slice_of(rest.bytes + ending, rest.length - ending);
-    return charset_trim(line);
+    return text_trim(line);
 }
 
 enum err redis_config_add_text(struct redis_config *config, struct slice text, const char *path,

@@ -1,7 +1,7 @@
 #include "cli/keyfile/aof_manifest.h"
 
-#include "base/charset.h"
 #include "base/integer.h"
+#include "base/text.h"
 #include "redis_format/words.h"
 
 #include <inttypes.h>
@@ -102,7 +102,7 @@ enum err aof_manifest_parse(struct slice text, struct buf *names, struct errmsg 
     for (struct cursor in = cursor_of(text); problem == NULL && cursor_left(&in) > 0; number++) {
         const uint8_t *end = memchr(in.next, '\n', cursor_left(&in));
         size_t length = end != NULL ? (size_t)(end + 1 - in.next) : cursor_left(&in);
-        problem = add_manifest_line(&parser, charset_trim(cursor_bytes(&in, length)));
+        problem = add_manifest_line(&parser, text_trim(cursor_bytes(&in, length)));
     }
     bool has_files = parser.has_base || parser.increments.length > 0;
     buf_append_slice(names, buf_slice(&parser.increments));

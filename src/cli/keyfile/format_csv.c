@@ -11,6 +11,7 @@
 
 #include "base/base64.h"
 #include "base/csv.h"
+#include "base/text.h"
 #include "base/utc_time.h"
 #include "base/utf8.h"
 #include "cli/keyfile/element_json.h"
@@ -24,8 +25,6 @@ struct table {
     size_t required_cells; // a row needs this many cells to reach the key and value columns
     bool is_export;
     bool is_padded; // the header has spaces around its names, so the rows probably do too
-    enum charset_guess charset; // of the first row that is not ASCII
-    struct buf converted;       // the cells of the current row, if that is Windows-1252
 };
 
 // --- the header
@@ -53,7 +52,7 @@ static bool csv_recognizes(struct slice start)
 
 static bool has_spaces_around(struct slice cell)
 {
-    return charset_trim(cell).length < cell.length;
+    return text_trim(cell).length < cell.length;
 }
 
 static void describe_columns(struct table *table, const size_t columns[])
@@ -61,7 +60,7 @@ static void describe_columns(struct table *table, const size_t columns[])
     table->is_export = columns[KEY_ROLE_ENCODING] > 0 && columns[KEY_ROLE_EXPIRES] > 0;
     for (size_t i = 0; i < table->header.cell_count; i++) {
         struct key_field *field = &table->fields[i];
-        field->name = charset_trim(table->header.cells[i]);
+        field->name = text_trim(table->header.cells[i]);
         field->role = key_role_of(field->name);
         table->is_padded |=
             field->role <= KEY_ROLE_TTL_MS && has_spaces_around(table->header.cells[i]);
@@ -83,7 +82,7 @@ static bool is_blank(const struct table *table, const struct csv *csv)
 {
     for (size_t i = 0; i < csv->cell_count; i++) {
         bool is_data = csv->quoted[i] || (table->is_export && csv->cell_count > 1);
-        if ((is_data ? csv->cells[i] : charset_trim(csv->cells[i])).length > 0)
+        if ((is_data ? csv->cells[i] : text_trim(csv->cells[i])).length > 0)
             return false;
     }
     return true;
@@ -158,7 +157,7 @@ static struct slice interpret_cell(const struct table *table, const struct csv *
     bool quoted = csv->quoted[index];
     if (!quoted && has_spaces_around(cell) && table->is_padded) {
         key_reader_warn(table->reader, KEY_WARNING_SPACES_REMOVED);
-        cell = charset_trim(cell);
+        cell = text_trim(cell);
     } else if (!quoted && has_spaces_around(cell) && !table->is_export) {
         key_reader_warn(table->reader, KEY_WARNING_SPACES_KEPT);
     }
@@ -202,37 +201,6 @@ static enum err check_shape(const struct table *table, const struct csv *csv)
     return ERR_OK;
 }
 
-// A row that does not fit the file's charset is left as it is, and fails if it is not UTF-8.
-static enum err convert_cells(struct table *table, size_t count)
-{
-    struct buf *converted = &table->converted;
-    buf_clear(converted);
-    for (size_t i = 0; i < count; i++) {
-        buf_append_slice(converted, table->fields[i].content);
-        buf_append_u8(converted, ',');
-    }
-    enum charset_guess guess = charset_guess(buf_slice(converted));
-    if (table->charset == GUESS_ASCII)
-        table->charset = guess;
-    if (table->charset != GUESS_WINDOWS_1252 ||
-        (guess != GUESS_WINDOWS_1252 && guess != GUESS_UTF8))
-        return ERR_OK;
-    if (guess == GUESS_UTF8)
-        return errmsg_set(&table->reader->problem, ERR_INVALID,
-                          "this row is UTF-8, but an earlier one is not; save the file as UTF-8");
-    key_reader_warn(table->reader, KEY_WARNING_WINDOWS_1252);
-    buf_clear(converted);
-    for (size_t i = 0; i < count; i++) {
-        size_t start = converted->length;
-        charset_convert_windows_1252(table->fields[i].content, converted);
-        table->fields[i].content.length = converted->length - start;
-    }
-    struct cursor in = cursor_of(buf_slice(converted));
-    for (size_t i = 0; i < count; i++)
-        table->fields[i].content = cursor_bytes(&in, table->fields[i].content.length);
-    return ERR_OK;
-}
-
 static enum err read_row(struct table *table, const struct csv *csv)
 {
     table->reader->line = csv->row_line;
@@ -251,10 +219,7 @@ static enum err read_row(struct table *table, const struct csv *csv)
     for (size_t i = 0; i < count; i++)
         table->fields[i].content = table->fields[i].role <= KEY_ROLE_VALUE_BASE64
                                        ? interpret_cell(table, csv, i)
-                                       : charset_trim(csv->cells[i]);
-    error = table->charset == GUESS_UTF8 ? ERR_OK : convert_cells(table, count);
-    if (error != ERR_OK)
-        return error;
+                                       : text_trim(csv->cells[i]);
     return key_reader_row(table->reader, table->fields, count,
                           table->is_export ? KEY_ORIGIN_BRUSIO : KEY_ORIGIN_UNKNOWN);
 }
@@ -286,9 +251,7 @@ static enum err read_table(struct key_reader *reader)
                           "the table has no header; add a first row that names the columns, such "
                           "as key,value");
     describe_columns(&table, columns);
-    buf_init(&table.converted, SIZE_MAX);
     enum err error = read_rows(&table);
-    buf_release(&table.converted);
     csv_release(&table.header);
     return error;
 }

@@ -39,7 +39,7 @@ struct json_parser {
 
 static bool json_recognizes(struct slice start)
 {
-    start = charset_trim(start);
+    start = text_trim(start);
     return start.length == 0 || start.bytes[0] == '{' || start.bytes[0] == '[';
 }
 
@@ -113,25 +113,55 @@ static enum err explain(struct json_parser *parser, enum key_origin origin)
                       origin == KEY_ORIGIN_ETCD ? "mod_revision" : "flags");
 }
 
+static bool is_named_one_of(struct slice name, const char *const *names)
+{
+    while (*names != NULL && !csv_is_named(name, *names))
+        names++;
+    return *names != NULL;
+}
+
+// Returns whether etcd or Consul has added the field for its own bookkeeping. Warns if the field
+// ties the key to the lifetime of a client.
+static bool take_metadata(struct key_reader *reader, const struct key_field *field)
+{
+    static const char *const counters[] = {
+        "create revision", "mod revision", "version", "createindex",
+        "modifyindex",     "lockindex",    NULL};
+    static const char *const leases[] = {"lease", "session", NULL};
+    bool is_set = field->content.length > 0 && !slice_equal(field->content, slice_of_text("0"));
+    if (!is_named_one_of(field->name, leases))
+        return is_named_one_of(field->name, counters) ||
+               (csv_is_named(field->name, "flags") && !is_set);
+    if (is_set)
+        key_reader_warn(reader, KEY_WARNING_LEASE);
+    return true;
+}
+
 static enum err convert_row(struct json_parser *parser, bool is_etcd)
 {
     struct key_field fields[MEMBERS_MAX];
-    for (size_t i = 0; i < parser->count; i++)
-        fields[i] = field_of(parser, &parser->members[i]);
+    size_t count = 0;
     enum key_origin origin = origin_of(parser);
+    for (size_t i = 0; i < parser->count; i++) {
+        fields[count] = field_of(parser, &parser->members[i]);
+        if ((!is_etcd && origin == KEY_ORIGIN_UNKNOWN) ||
+            !take_metadata(parser->reader, &fields[count]))
+            count++;
+    }
     enum err error =
-        key_reader_row(parser->reader, fields, parser->count, is_etcd ? KEY_ORIGIN_ETCD : origin);
+        key_reader_row(parser->reader, fields, count, is_etcd ? KEY_ORIGIN_ETCD : origin);
     return error == ERR_INVALID ? explain(parser, origin) : error;
 }
 
 // Warns about the members of an etcd response other than "kvs", and then discards them.
 static void report_envelope(struct json_parser *parser)
 {
+    static const char *const metadata[] = {"header", "count", "more", NULL};
     for (size_t i = 0; i < parser->count; i++) {
         struct key_field field = field_of(parser, &parser->members[i]);
         if (csv_is_named(field.name, "more") && parser->members[i].first_byte == 't')
             key_reader_warn(parser->reader, KEY_WARNING_PARTIAL);
-        else
+        else if (!is_named_one_of(field.name, metadata))
             key_report_ignored(&parser->reader->report, field.name, parser->reader->line);
     }
     parser->count = 0;

@@ -26,7 +26,7 @@ struct resp_parser {
 
 static bool resp_recognizes(struct slice start)
 {
-    start = charset_trim(start);
+    start = text_trim(start);
     return (start.length > 1 && start.bytes[0] == '*' && text_is_digit(start.bytes[1])) ||
            text_begins(start, "set ") || text_begins(start, "setex ") ||
            text_begins(start, "psetex ") || text_begins(start, "del ") ||
@@ -179,7 +179,7 @@ static struct slice peek_line(struct input *input)
 static enum err read_inline(struct resp_parser *parser)
 {
     struct slice line = peek_line(&parser->reader->input);
-    struct cursor in = cursor_of(charset_trim(line));
+    struct cursor in = cursor_of(text_trim(line));
     enum err error = line.length > LINE_BYTES_MAX ? too_large(parser) : ERR_OK;
     bool is_comment = cursor_left(&in) > 0 && *in.next == '#';
     if (is_comment)
@@ -262,6 +262,7 @@ static enum err read_commands(struct key_reader *reader)
 {
     struct resp_parser parser = {.reader = reader, .line = 1};
     enum err error = ERR_OK;
+    reader->has_commands = true;
     buf_init(&parser.word, LINE_BYTES_MAX);
     buf_init(&parser.command, COMMAND_BYTES_MAX);
     for (struct slice next; error == ERR_OK && (next = input_peek(&reader->input, 1)).length > 0;) {

@@ -1,6 +1,7 @@
 #include "cli/keyfile/key_file.h"
 
 #include "base/file_type.h"
+#include "base/transcode.h"
 
 #include <strings.h>
 
@@ -34,7 +35,7 @@ static const struct key_format *recognize(struct slice start)
 static enum err read_text(struct key_reader *reader, const char *path)
 {
     const struct key_format *format = key_file_format(path);
-    input_decode_text(&reader->input);
+    input_decode_text(&reader->input, reader->charset);
     if (format == &key_format_json)
         format = recognize(input_peek(&reader->input, KEY_FORMAT_START_BYTES));
     if (format != NULL)
@@ -51,18 +52,17 @@ enum err key_file_read(struct key_reader *reader, const char *path)
     enum err error = ERR_OK;
     // Redis commands are the only format that may contain binary data.
     if (!key_format_resp.recognizes(start))
-        error = file_type_require_text(start, path, "SELECT key, value FROM your_table",
-                                       &reader->problem);
+        error = file_type_require_text(start, reader->charset, path,
+                                       "SELECT key, value FROM your_table", &reader->problem);
     if (error == ERR_OK)
         error = read_text(reader, path);
     if (error == ERR_OK && reader->collection.is_open)
         error = errmsg_set(&reader->problem, ERR_INVALID,
                            "the file ends inside a collection: its last row is marked \"more\"");
     // The parsers see a read error as an early end of file, so report the read error instead.
-    if (reader->input.error != ERR_OK) {
-        reader->problem = reader->input.problem;
-        reader->line = 0;
-        return reader->input.error;
-    }
-    return error;
+    if (reader->input.error == ERR_OK)
+        return error;
+    reader->line = 0;
+    return errmsg_set(&reader->problem, reader->input.error, "%.300s%s", reader->input.problem.text,
+                      reader->input.error == ERR_INVALID ? "; " TRANSCODE_ADVICE : "");
 }

@@ -3,6 +3,7 @@
 #include "base/base64.h"
 #include "base/csv.h"
 #include "base/text.h"
+#include "base/transcode.h"
 #include "base/utc_time.h"
 #include "base/utf8.h"
 #include "cli/keyfile/element_json.h"
@@ -41,8 +42,11 @@ static enum err visit_entry(void *context, const struct snapshot_entry *entry)
 void key_reader_init(struct key_reader *reader, FILE *stream, uint64_t now_ms, key_visit *visit,
                      void *context)
 {
-    *reader =
-        (struct key_reader){.now_ms = now_ms, .visit = visit, .context = context, .database = -1};
+    *reader = (struct key_reader){.now_ms = now_ms,
+                                  .visit = visit,
+                                  .context = context,
+                                  .charset = TRANSCODE_UTF8,
+                                  .database = -1};
     input_init(&reader->input, stream);
     buf_init(&reader->key, LONG_KEY_BYTES_MAX);
     buf_init(&reader->value, VALUE_BYTES_MAX);
@@ -125,8 +129,7 @@ static enum err decode(struct key_reader *reader, const struct key_field *field,
         *out = buf_slice(room);
     } else if (field->type != KEY_FIELD_BYTES && !utf8_is_valid(field->content)) {
         return errmsg_set(&reader->problem, ERR_INVALID,
-                          "the field \"%.*s\" is not UTF-8; save the file as UTF-8",
-                          SHOWN(field->name));
+                          "the field \"%.*s\" is not UTF-8; " TRANSCODE_ADVICE, SHOWN(field->name));
     }
     if (room->overflown || out->length > room->max)
         return errmsg_set(&reader->problem, ERR_TOO_LARGE,
@@ -169,7 +172,7 @@ static bool parse_collection_encoding(struct row *row, struct slice text)
 static enum err take_encoding(struct key_reader *reader, struct row *row)
 {
     const struct key_field *field = take_row_field(row, KEY_ROLE_ENCODING);
-    struct slice name = field != NULL ? charset_trim(field->content) : slice_of(NULL, 0);
+    struct slice name = field != NULL ? text_trim(field->content) : slice_of(NULL, 0);
     row->is_base64 = csv_is_named(name, "base64");
     if (row->is_base64 && row->origin != KEY_ORIGIN_BRUSIO)
         key_reader_warn(reader, KEY_WARNING_BASE64_KEY);
@@ -293,7 +296,7 @@ static enum err take_expiry(struct key_reader *reader, struct row *row, uint64_t
 {
     for (enum key_role role = KEY_ROLE_EXPIRES; role <= KEY_ROLE_TTL_MS; role++) {
         const struct key_field *field = take_row_field(row, role);
-        struct slice text = field != NULL ? charset_trim(field->content) : slice_of(NULL, 0);
+        struct slice text = field != NULL ? text_trim(field->content) : slice_of(NULL, 0);
         if (!means_no_expiry(text))
             return role >= KEY_ROLE_TTL_S ? parse_ttl(reader, field, text, expiry_ms)
                                           : parse_expiry(reader, field, text, expiry_ms);
@@ -307,6 +310,9 @@ static enum err take_expiry(struct key_reader *reader, struct row *row, uint64_t
 // optionally "more".
 static enum err take_type(struct key_reader *reader, struct row *row)
 {
+    const struct key_field *named = row->fields[KEY_ROLE_TYPE];
+    if (named != NULL && row->type == VALUE_STRING && csv_is_named(named->content, "string"))
+        take_row_field(row, KEY_ROLE_TYPE);
     if (row->fields[KEY_ROLE_VALUE] != NULL || row->fields[KEY_ROLE_VALUE_BASE64] != NULL ||
         row->fields[KEY_ROLE_ITEMS] == NULL)
         return ERR_OK;
@@ -338,8 +344,7 @@ static enum err take_items(struct key_reader *reader, struct row *row, struct sl
     *out = field != NULL ? field->content : slice_of(NULL, 0);
     if (utf8_is_valid(*out))
         return ERR_OK;
-    return errmsg_set(&reader->problem, ERR_INVALID,
-                      "the items are not UTF-8; save the file as UTF-8");
+    return errmsg_set(&reader->problem, ERR_INVALID, "the items are not UTF-8; " TRANSCODE_ADVICE);
 }
 
 // Adds a row's elements to the collection that is being imported, and ends the collection unless

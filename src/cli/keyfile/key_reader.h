@@ -64,9 +64,11 @@ struct key_reader {
     uint64_t now_ms; // TTLs count from this time
     key_visit *visit;
     void *context;
+    const char *charset; // of a text without a byte-order mark; borrowed. The caller may set it.
     // The caller may set these for an RDB file.
     int64_t database;  // the only one to read, or -1
     json_t *libraries; // receives the functions (libraries.h); borrowed, or NULL
+    bool has_commands; // the text is a sequence of Redis commands, not of rows
     // Reading an RDB file sets these.
     bool is_aof_base;         // Redis wrote it as the first part of an append-only file
     uint64_t commands_offset; // where commands follow it, or 0

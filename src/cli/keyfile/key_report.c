@@ -6,10 +6,11 @@
 #include <inttypes.h>
 
 static const struct {
+    enum key_warning_effect effect;
     const char *code;
     const char *message;
 } texts[KEY_WARNING_KINDS] = {
-#define X(name, code, message) {code, message},
+#define X(name, effect, code, message) {KEY_EFFECT_##effect, code, message},
     KEY_WARNINGS(X)
 #undef X
 };
@@ -83,23 +84,14 @@ void key_report_merge(struct key_report *report, const struct key_report *from)
 
 _Static_assert(KEY_WARNING_KINDS <= 64, "a set of kinds has 64 bits");
 
-static const bool is_difference[KEY_WARNING_KINDS] = {
-    [KEY_WARNING_TOO_LARGE] = true,        [KEY_WARNING_LONG_KEY] = true,
-    [KEY_WARNING_MODULE_VALUE] = true,     [KEY_WARNING_ARRAY] = true,
-    [KEY_WARNING_PRODUCERS] = true,        [KEY_WARNING_MISSING_SLOTS] = true,
-    [KEY_WARNING_UNKNOWN_SHARDS] = true,   [KEY_WARNING_UNUSED_KEYSPACE] = true,
-    [KEY_WARNING_MISSING] = true,          [KEY_WARNING_EXTRA] = true,
-    [KEY_WARNING_DIFFERENT] = true,        [KEY_WARNING_FUNCTION] = true,
-    [KEY_WARNING_REFUSED_FUNCTION] = true, [KEY_WARNING_EXTRA_FUNCTION] = true,
-    [KEY_WARNING_UNKNOWN_FUNCTIONS] = true};
-
 bool key_warning_parse_differences(const char *codes, uint64_t *kinds)
 {
     for (*kinds = 0; *codes != '\0';) {
         struct slice code = slice_of(codes, strcspn(codes, ","));
         uint64_t named = 0;
         for (unsigned kind = 0; kind < KEY_WARNING_KINDS; kind++)
-            if (is_difference[kind] && slice_equal(code, slice_of_text(texts[kind].code)))
+            if (texts[kind].effect != KEY_EFFECT_NOTICE &&
+                slice_equal(code, slice_of_text(texts[kind].code)))
                 named |= UINT64_C(1) << kind;
         if (named == 0)
             return false;
@@ -109,9 +101,9 @@ bool key_warning_parse_differences(const char *codes, uint64_t *kinds)
     return true;
 }
 
-uint64_t key_warning_differences(const struct key_warning *warning, uint64_t ignored)
+enum key_warning_effect key_warning_effect(const struct key_warning *warning)
 {
-    return is_difference[warning->kind] && (ignored >> warning->kind & 1) == 0 ? warning->count : 0;
+    return texts[warning->kind].effect;
 }
 
 const char *key_warning_code(const struct key_warning *warning)

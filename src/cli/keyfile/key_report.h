@@ -8,71 +8,92 @@
 
 #include "base/buf.h"
 
-// Each kind of import warning is X(name, code, message). The code appears in the JSON output. The
-// message of IGNORED_FIELD is printed after the field's name.
+enum key_warning_effect {
+    KEY_EFFECT_NOTICE,
+    // Brusio differs from Redis, but lacks none of its data because of the import. That matters
+    // only to a comparison and to an import that applies commands.
+    KEY_EFFECT_DIFFERENCE,
+    // The import would drop or change data, so it writes nothing unless --ignore names the code.
+    KEY_EFFECT_LOSS,
+};
+
+// Each kind of import warning is X(name, effect, code, message). The code appears in the JSON
+// output. The message of IGNORED_FIELD is printed after the field's name.
 #define KEY_WARNINGS(X)                                                                            \
-    X(IGNORED_FIELD, "ignored_field", "was not imported")                                          \
-    X(MORE_FIELDS, "more_ignored_fields", "more fields were not imported than can be listed")      \
-    X(REPEATED, "repeated_key", "skipped because a later row has the same key")                    \
-    X(EXPIRED, "expired", "skipped because the key has already expired")                           \
-    X(NULL_VALUE, "null_value", "skipped because the value is null")                               \
-    X(ZERO_TTL, "zero_ttl", "a TTL of 0 was read as no expiry")                                    \
-    X(NOT_DATA, "not_data", "skipped as a title, a comment or a repeated header")                  \
-    X(TOTAL_ROW, "total_row", "the row was read as a key, but may be a spreadsheet's total")       \
-    X(JSON_VALUE, "json_value", "the value is an object or array and was read as its JSON text")   \
-    X(BASE64_KEY, "base64_key", "both the key and the value were decoded from Base64")             \
-    X(CONSUL, "consul", "read as Consul output: the value was decoded from Base64")                \
-    X(ETCD, "etcd", "read as etcd output: the key and the value were decoded from Base64")         \
-    X(NO_VALUE, "no_value", "the row has no value, which Consul and etcd use for an empty value")  \
-    X(PARTIAL, "partial_listing", "etcd returned only some of the keys; run it without --limit")   \
-    X(CELL_COUNT, "cell_count", "the row and the header have different numbers of cells")          \
-    X(SPACES_REMOVED, "spaces_removed", "spaces around an unquoted cell were removed")             \
-    X(SPACES_KEPT, "spaces_kept", "spaces around an unquoted cell were kept")                      \
-    X(GUARD_REMOVED, "apostrophe_removed", "a leading apostrophe was removed as a formula guard")  \
-    X(GUARD_KEPT, "apostrophe_kept", "a leading apostrophe was kept; it may be a formula guard")   \
-    X(QUOTES_REMOVED, "quotes_removed", "the quotes around a tab-separated cell were removed")     \
-    X(QUOTES_KEPT, "quotes_kept", "the quotes were kept because text follows the closing one")     \
-    X(BACKSLASH_KEPT, "backslash_kept", "a backslash sequence such as \\n or \\N was not decoded") \
-    X(WINDOWS_1252, "windows_1252",                                                                \
-      "not UTF-8, so it was read as Windows-1252; if the file has another "                        \
-      "code page, save it as UTF-8")                                                               \
-    X(TOO_LARGE, "too_large", "skipped because its value or one of its elements exceeds 8 MiB")    \
-    X(LONG_KEY, "long_key", "skipped because the key exceeds 64 KiB")                              \
-    X(MODULE_VALUE, "module_value", "skipped because its type belongs to a Redis module")          \
-    X(ARRAY, "array", "skipped because arrays are not supported")                                  \
-    X(PRODUCERS, "stream_producers", "imported without the ids of its idempotent producers")       \
-    X(OTHER_DATABASE, "other_database", "skipped because only one database is imported")           \
-    X(MISSING_SLOTS, "missing_slots", "not imported because no Redis Cluster node serves them")    \
-    X(UNKNOWN_SHARDS, "unknown_shards",                                                            \
+    X(IGNORED_FIELD, LOSS, "ignored_field", "was not imported")                                    \
+    X(MORE_FIELDS, LOSS, "more_ignored_fields", "has more unknown fields than can be listed")      \
+    X(REPEATED, LOSS, "repeated_key",                                                              \
+      "replaces the different value of an earlier row with the same key")                          \
+    X(EXPIRED, NOTICE, "expired", "skipped because the key has already expired")                   \
+    X(NULL_VALUE, LOSS, "null_value", "skipped because the value is null")                         \
+    X(ZERO_TTL, LOSS, "zero_ttl", "a TTL of 0 was read as no expiry")                              \
+    X(NOT_DATA, NOTICE, "not_data", "skipped as a title, a comment or a repeated header")          \
+    X(LEASE, LOSS, "lease", "the key belongs to a lease or session, but would never expire")       \
+    X(TOTAL_ROW, LOSS, "total_row", "the row was read as a key, but may be a spreadsheet's total") \
+    X(JSON_VALUE, NOTICE, "json_value",                                                            \
+      "the value is an object or array and was read as its JSON text")                             \
+    X(BASE64_KEY, NOTICE, "base64_key", "both the key and the value were decoded from Base64")     \
+    X(CONSUL, NOTICE, "consul",                                                                    \
+      "read as Consul output, with the value in Base64, and without its indexes")                  \
+    X(ETCD, NOTICE, "etcd",                                                                        \
+      "read as etcd output, with key and value in Base64, and without its revisions")              \
+    X(NO_VALUE, NOTICE, "no_value",                                                                \
+      "the row has no value, which Consul and etcd use for an empty value")                        \
+    X(PARTIAL, LOSS, "partial_listing",                                                            \
+      "etcd returned only some of the keys; run it without --limit")                               \
+    X(CELL_COUNT, NOTICE, "cell_count", "the row and the header have different numbers of cells")  \
+    X(SPACES_REMOVED, NOTICE, "spaces_removed", "spaces around an unquoted cell were removed")     \
+    X(SPACES_KEPT, NOTICE, "spaces_kept", "spaces around an unquoted cell were kept")              \
+    X(GUARD_REMOVED, NOTICE, "apostrophe_removed",                                                 \
+      "a leading apostrophe was removed as a formula guard")                                       \
+    X(GUARD_KEPT, NOTICE, "apostrophe_kept",                                                       \
+      "a leading apostrophe was kept; it may be a formula guard")                                  \
+    X(QUOTES_REMOVED, NOTICE, "quotes_removed",                                                    \
+      "the quotes around a tab-separated cell were removed")                                       \
+    X(QUOTES_KEPT, NOTICE, "quotes_kept",                                                          \
+      "the quotes were kept because text follows the closing one")                                 \
+    X(BACKSLASH_KEPT, NOTICE, "backslash_kept",                                                    \
+      "a backslash sequence such as \\n or \\N was not decoded")                                   \
+    X(TOO_LARGE, LOSS, "too_large",                                                                \
+      "skipped because its value or one of its elements exceeds 8 MiB")                            \
+    X(LONG_KEY, LOSS, "long_key", "skipped because the key exceeds 64 KiB")                        \
+    X(MODULE_VALUE, LOSS, "module_value", "skipped because its type belongs to a Redis module")    \
+    X(ARRAY, LOSS, "array", "skipped because arrays are not supported")                            \
+    X(PRODUCERS, LOSS, "stream_producers", "imported without the ids of its idempotent producers") \
+    X(OTHER_DATABASE, LOSS, "other_database", "skipped because only one database is imported")     \
+    X(MISSING_SLOTS, LOSS, "missing_slots",                                                        \
+      "not imported because no Redis Cluster node serves them")                                    \
+    X(UNKNOWN_SHARDS, LOSS, "unknown_shards",                                                      \
       "the server refused CLUSTER NODES; if it is part of a Redis Cluster, only its own shard "    \
       "was imported")                                                                              \
-    X(NOT_EMPTY, "not_empty",                                                                      \
+    X(NOT_EMPTY, NOTICE, "not_empty",                                                              \
       "it was not empty, so keys that Redis has deleted may remain; --replace deletes them")       \
-    X(UNUSED_KEYSPACE, "unused_keyspace",                                                          \
+    X(UNUSED_KEYSPACE, DIFFERENCE, "unused_keyspace",                                              \
       "it has keys, but its database is empty in the snapshot; if they are from a rehearsal, "     \
       "run 'brusio call FLUSHDB --keyspace NAME'")                                                 \
-    X(MISSING, "missing", "missing from Brusio")                                                   \
-    X(EXTRA, "extra", "only in Brusio")                                                            \
-    X(DIFFERENT, "different", "the type, value or expiry time differs")                            \
-    X(FUNCTION, "function", "missing from Brusio, or different there")                             \
-    X(REFUSED_FUNCTION, "function",                                                                \
+    X(MISSING, DIFFERENCE, "missing", "missing from Brusio")                                       \
+    X(EXTRA, DIFFERENCE, "extra", "only in Brusio")                                                \
+    X(DIFFERENT, DIFFERENCE, "different", "the type, value or expiry time differs")                \
+    X(FUNCTION, DIFFERENCE, "function", "missing from Brusio, or different there")                 \
+    X(REFUSED_FUNCTION, LOSS, "function",                                                          \
       "skipped because Brusio refused it; a library needs an unscoped token, and "                 \
       "'brusio call FUNCTION LOAD' shows other causes")                                            \
-    X(EXTRA_FUNCTION, "extra_function",                                                            \
+    X(EXTRA_FUNCTION, DIFFERENCE, "extra_function",                                                \
       "only in Brusio; if it is from a rehearsal, run 'brusio call FUNCTION DELETE NAME'")         \
-    X(UNKNOWN_FUNCTIONS, "unknown_functions",                                                      \
+    X(UNKNOWN_FUNCTIONS, LOSS, "unknown_functions",                                                \
       "the server refused FUNCTION DUMP, so its function libraries are unknown")                   \
-    X(SCANNED, "scanned",                                                                          \
+    X(SCANNED, NOTICE, "scanned",                                                                  \
       "the server refused PSYNC and was read with SCAN, so the copy is consistent only if "        \
       "nothing wrote to it")                                                                       \
-    X(COMMAND, "unsupported_command", "the Redis server has run it, but Brusio does not have it")  \
-    X(MAXMEMORY, "maxmemory",                                                                      \
+    X(COMMAND, NOTICE, "unsupported_command",                                                      \
+      "the Redis server has run it, but Brusio does not have it")                                  \
+    X(MAXMEMORY, NOTICE, "maxmemory",                                                              \
       "not copied; after the move, pass it to CONFIG SET in each database that needs a limit")     \
-    X(MODULE_DATA, "module_data", "skipped as the auxiliary data of a Redis module")               \
-    X(TRUNCATED, "truncated", "skipped as an incomplete command or transaction")
+    X(MODULE_DATA, NOTICE, "module_data", "skipped as the auxiliary data of a Redis module")       \
+    X(TRUNCATED, NOTICE, "truncated", "skipped as an incomplete command or transaction")
 
 enum key_warning_kind {
-#define X(name, code, message) KEY_WARNING_##name,
+#define X(name, effect, code, message) KEY_WARNING_##name,
     KEY_WARNINGS(X)
 #undef X
         KEY_WARNING_KINDS
@@ -112,10 +133,10 @@ void key_report_key(struct key_report *report, enum key_warning_kind kind, struc
 void key_report_merge(struct key_report *report, const struct key_report *from);
 
 // Parses a list of codes such as "too_large,extra" into a set with one bit for each kind. Returns
-// false if one is not the code of a difference.
+// false if one is not the code of a loss or a difference.
 bool key_warning_parse_differences(const char *codes, uint64_t *kinds);
-// Counts what a copy of Redis lacks or has in addition, except for the kinds in `ignored`.
-uint64_t key_warning_differences(const struct key_warning *warning, uint64_t ignored);
+
+enum key_warning_effect key_warning_effect(const struct key_warning *warning);
 
 const char *key_warning_code(const struct key_warning *warning);
 

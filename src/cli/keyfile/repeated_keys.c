@@ -9,6 +9,7 @@ enum { FILTER_BITS = 1 << 27, FILTER_PROBES = 4, SLOTS_FIRST = 1024 };
 struct repeated_key {
     struct hash128 hash;
     uint64_t last_row; // 0 marks a free slot: the first row cannot repeat a key
+    uint64_t content;  // the hash that repeated_keys_differs got last, or 0
 };
 
 void repeated_keys_release(struct repeated_keys *keys)
@@ -79,4 +80,16 @@ enum err repeated_keys_add(struct repeated_keys *keys, struct slice key, uint64_
 bool repeated_keys_is_replaced(const struct repeated_keys *keys, struct slice key, uint64_t row)
 {
     return keys->count > 0 && find_key_slot(keys, hash128(key, 0))->last_row > row;
+}
+
+bool repeated_keys_differs(struct repeated_keys *keys, struct slice key, uint64_t row,
+                           uint64_t content)
+{
+    struct repeated_key *slot = keys->count > 0 ? find_key_slot(keys, hash128(key, 0)) : NULL;
+    if (slot == NULL || slot->last_row == 0)
+        return false;
+    content |= 1;
+    bool differs = slot->content != 0 && slot->content != content;
+    slot->content = row < slot->last_row ? content : 0;
+    return differs;
 }

@@ -31,4 +31,9 @@ WARN_UNUSED enum err repeated_keys_add(struct repeated_keys *keys, struct slice 
 // Returns true if `key` was added with a row after `row`.
 bool repeated_keys_is_replaced(const struct repeated_keys *keys, struct slice key, uint64_t row);
 
+// In a later pass, which calls it for every row, returns true if the previous row with `key` had
+// another `content` hash.
+bool repeated_keys_differs(struct repeated_keys *keys, struct slice key, uint64_t row,
+                           uint64_t content);
+
 #endif

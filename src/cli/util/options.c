@@ -182,11 +182,14 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_EVICT] = SPEC_FLAG("evict", "let restored keys evict others from a cache"),
     [OPTION_HEADER] = SPEC_FLAG("header", "read only the time, cluster and release"),
     [OPTION_REHEARSAL] = SPEC_FLAG("rehearsal", "restore a copy that roaming peers do not join"),
+    [OPTION_CHARSET] = SPEC_TEXT("charset", "NAME",
+                                 "the character set of a text file without a\n"
+                                 "byte-order mark, such as windows-1252"),
     [OPTION_FOLLOW] = SPEC_FLAG("follow", "keep copying the writes of the Redis server"),
     [OPTION_COMPARE] = SPEC_FLAG("compare", "report the differences, and change nothing"),
     [OPTION_IGNORE] = SPEC_TEXT("ignore", "CODE,...",
-                                "accept these differences, such as too_large,\n"
-                                "in --follow, --compare or an append-only file"),
+                                "accept the losses or differences that have\n"
+                                "these codes"),
     [OPTION_RDB] = SPEC_CHOICE("rdb", "redis|valkey",
                                "write an RDB file for this server, whatever\n"
                                "its name (default for *.rdb: redis)"),

@@ -99,7 +99,8 @@ static const struct command keys[] = {
      .operands = "KEY",
      .summary = "delete a key",
      .detail = "With --prefix instead of KEY, deletes every key that has the prefix. On a\n"
-               "terminal, the command first asks for confirmation.",
+               "terminal, the command first asks for confirmation. Elsewhere, an empty prefix\n"
+               "needs --yes.",
      .examples = "brusio delete greeting\n"
                  "brusio delete --prefix session: --yes",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_MATCH) |
@@ -217,7 +218,7 @@ static const struct command files[] = {
                "no particular order. If FILE ends in .csv or .tsv, writes a table instead. If\n"
                "FILE ends in .resp, writes commands for 'redis-cli --pipe'. Every format holds\n"
                "keys of all types with their expiry times.\n"
-               "These files are not snapshots: they may or may not contain concurrent writes.\n"
+               "With an admin token, the export of a strong keyspace shows one moment.\n"
                "If FILE ends in .rdb, writes a snapshot of all databases and the function\n"
                "libraries that Redis and Valkey load. That needs an admin token.\n"
                "With the URL redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], it writes all\n"
@@ -240,9 +241,10 @@ static const struct command files[] = {
                "Redis SET commands, or the output of 'brusio export', 'consul kv export' or\n"
                "'etcdctl get -w json'. An optional field 'expires' (a time) or 'ttl' (seconds)\n"
                "sets the key's expiry. The whole file is checked first, so a file with an\n"
-               "error changes nothing. Each row or field that is not imported gets a warning.\n"
-               "If a key occurs twice, the later row wins. With --if-absent, existing keys are\n"
-               "not overwritten. An interrupted import is safe to repeat.\n"
+               "error changes nothing. If a key, field or expiry would be dropped or changed,\n"
+               "nothing is imported and the exit code is 4, unless --ignore accepts that loss.\n"
+               "With --if-absent, existing keys are not overwritten. An interrupted import is\n"
+               "safe to repeat.\n"
                "It also reads a Redis snapshot: an RDB file, or the running server at the URL\n"
                "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]. Each database keeps its\n"
                "number. With --keyspace, only the first database is imported.\n"
@@ -256,12 +258,13 @@ static const struct command files[] = {
      .examples = "brusio import dump.rdb\n"
                  "brusio import appendonlydir\n"
                  "brusio import redis://localhost:6379 --follow --replace\n"
-                 "brusio import keys.csv --dry-run\n"
+                 "brusio import keys.csv --charset windows-1252 --dry-run\n"
                  "brusio import keys.jsonl --if-absent\n"
                  "consul kv export app/ | brusio import -",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_ABSENT) |
                 OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) |
-                OPTION_BIT(OPTION_FOLLOW) | OPTION_BIT(OPTION_COMPARE) | OPTION_BIT(OPTION_IGNORE),
+                OPTION_BIT(OPTION_FOLLOW) | OPTION_BIT(OPTION_COMPARE) | OPTION_BIT(OPTION_IGNORE) |
+                OPTION_BIT(OPTION_CHARSET),
      .words_min = 1,
      .words_max = 1,
      .connects = true,
@@ -312,7 +315,7 @@ static const struct command files[] = {
                "overwrites keyspaces that have keys, and asks first on a terminal. With\n"
                "--keyspace, restores only that keyspace, which --as can give a new name.\n"
                "A damaged or truncated file is rejected before anything is written.\n"
-               "Tokens, people, bans, the lease length and the time limit are restored only\n"
+               "Tokens, people, the lease length and the time limit are restored only\n"
                "into a new cluster. Roaming peers then join that cluster and send it what the\n"
                "backup lacks, unless you pass --rehearsal. Anything that is not restored is\n"
                "listed on standard error.\n"

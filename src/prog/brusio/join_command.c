@@ -1,7 +1,7 @@
 #include "prog/brusio/join_command.h"
 
 #include "base/check.h"
-#include "base/charset.h"
+#include "base/text.h"
 #include "cli/cluster/cluster.h"
 #include "cli/cluster/cluster_ports.h"
 #include "cli/util/advice.h"
@@ -101,7 +101,7 @@ static enum err enroll(struct join *join, struct errmsg *detail)
     const char *name = join->session->options.text[OPTION_NAME];
     enum err e = ERR_OK;
     if (join->has_link) {
-        struct slice text = charset_trim(slice_of_text(name != NULL ? name : ""));
+        struct slice text = text_trim(slice_of_text(name != NULL ? name : ""));
         if (text.length > NAME_BYTES_MAX)
             return errmsg_set(detail, ERR_INVALID, "--name is longer than %d bytes",
                               NAME_BYTES_MAX);

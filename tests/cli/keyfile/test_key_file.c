@@ -92,12 +92,11 @@ TEST(test_key_file__reads_tables_as_people_save_them)
 {
     expect("a.csv", "My keys\n\n Value ;KEY\n1;a\n\n;;\n\"2;\";b\n", "a=1;b=2;; not_data");
     expect("a.tsv", "\xef\xbb\xbfkey\tvalue\r\na\t1", "a=1;");
-    expect_bytes("a.csv", slice_of("k\0e\0y\0,\0v\0a\0l\0u\0e\0\n\0a\0,\0001\0", 26), "a=1;");
+    expect_bytes("a.csv", slice_of("\xff\xfek\0e\0y\0,\0v\0a\0l\0u\0e\0\n\0a\0,\0001\0", 28),
+                 "a=1;");
     expect("a.csv", "key,value\na,1\n\xef\xbb\xbfkey,value\nb,2\n", "a=1;b=2; not_data");
     expect("a.csv", "|key|value|\n|---|---|\n|a|1|\n", "a=1; not_data");
     expect("a.csv", "key,value\na,1\nTotal,1\n", "a=1;Total=1; total_row");
-    expect("a.csv", "key;value\r\nK\xe4se;5 \x80\r\nb;\r\n",
-           "K\xc3\xa4se=5 \xe2\x82\xac;b=; windows_1252");
     expect("a.csv", "key, value\na, 1\n", "a=1; spaces_removed");
     expect("a.csv", "key,value\na, 1\n", "a= 1; spaces_kept");
     expect("a.csv", "key,value,note,,unused\na,1,x,y,\n",
@@ -117,9 +116,8 @@ TEST(test_key_file__rejects_tables_that_cannot_be_read_with_certainty)
     expect_error("a.csv", "key,value\nprice,1,50\n", 2, "has 3 cells");
     expect_error("a.csv", "key,value,value\na,1,2\n", 2, "occurs twice");
     expect_error("a.csv", "key,value,encoding\na,1,\na,1,hex\n", 3, "unknown encoding");
-    expect_error("a.csv", "key,value\na,\xcc\xee\xf1\xea\xe2\xe0\n", 2, "not UTF-8"); // Cyrillic
-    expect_error("a.csv", "key,value\na,K\xc3\xa4se\nb,K\xe4se\n", 3, "not UTF-8");
-    expect_error("a.csv", "key,value\na,K\xe4se\nb,K\xc3\xa4se\n", 3, "an earlier one is not");
+    expect_error("a.csv", "key,value\na,K\xc3\xa4se\nb,K\xe4se\n", 3, "--charset windows-1252");
+    expect_error("-", "\n{\"key\":\"a\",\"value\":\"K\xe4se\"}", 2, "--charset windows-1252");
     expect_error("a.csv", "key,value\n,1\n", 2, "key is empty");
 }
 
@@ -188,12 +186,18 @@ TEST(test_key_file__rejects_malformed_json)
 TEST(test_key_file__decodes_consul_and_etcd_output)
 {
     expect("-", "[{\"key\":\"a\",\"flags\":0,\"value\":\"MQ==\"},{\"Key\":\"b\",\"flags\":0}]",
-           "a=1;b=; consul ignored_field:flags no_value");
+           "a=1;b=; consul no_value");
+    expect("-", "{\"Key\":\"a\",\"Flags\":4,\"Value\":\"\",\"LockIndex\":1,\"Session\":\"s\"}",
+           "a=; lease consul ignored_field:Flags");
+    expect(
+        "-",
+        "{\"kvs\":[{\"key\":\"YQ==\",\"value\":\"\",\"version\":1,\"lease\":\"0\"}],\"count\":1}",
+        "a=; etcd");
     expect("-",
            "{\"header\":{},\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\",\"lease\":7}],"
            "\"more\":true}",
-           "a=1; ignored_field:header etcd ignored_field:lease partial_listing");
-    expect("-", "{\"header\":{\"cluster_id\":14841639068965178418}}", " ignored_field:header");
+           "a=1; lease etcd partial_listing");
+    expect("-", "{\"header\":{\"cluster_id\":14841639068965178418}}", "");
     expect_error("-", "{\"key\":\"a\",\"flags\":0,\"value\":\"a b\"}", 1, "Consul");
 }
 

@@ -1,6 +1,5 @@
 #include "app/annotations/amule/mule_config.h"
 
-#include "base/charset.h"
 #include "base/text.h"
 
 enum { PORT = 4712, REST_PORT = 4713, PORT_MAX = 65535 };
@@ -13,7 +12,7 @@ static struct slice take_line(struct slice *text)
     struct slice line = slice_of(text->bytes, length);
     length += end != NULL;
     *text = slice_of(text->bytes + length, text->length - length);
-    return charset_trim(line);
+    return text_trim(line);
 }
 
 static uint64_t port_of(struct slice value, uint64_t otherwise)
@@ -66,7 +65,7 @@ void mule_config_read(struct slice text, struct mule_config *out)
         if (line.length > 0 && line.bytes[0] == '[')
             section = line;
         else if (mark != NULL)
-            take(out, section, charset_trim(slice_of(line.bytes, (size_t)(mark - line.bytes))),
-                 charset_trim(slice_of(mark + 1, (size_t)(line.bytes + line.length - mark - 1))));
+            take(out, section, text_trim(slice_of(line.bytes, (size_t)(mark - line.bytes))),
+                 text_trim(slice_of(mark + 1, (size_t)(line.bytes + line.length - mark - 1))));
     }
 }

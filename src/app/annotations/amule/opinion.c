@@ -2,8 +2,8 @@
 
 #include "app/annotations/amule/mule_escape.h"
 #include "app/annotations/safe_text.h"
-#include "base/charset.h"
 #include "base/check.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "json/members.h"
 
@@ -32,7 +32,7 @@ static json_t *one_line(struct slice text)
             safe_text_append(&line, slice_of(text.bytes, length));
         length = length > 0 ? length : 1;
     }
-    json_t *string = members_new_string("", charset_trim(buf_slice(&line)));
+    json_t *string = members_new_string("", text_trim(buf_slice(&line)));
     buf_release(&line);
     return string;
 }

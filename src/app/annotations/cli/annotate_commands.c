@@ -2,8 +2,8 @@
 
 #include "app/annotations/cli/annotation_view.h"
 #include "app/annotations/cli/annotations.h"
-#include "base/charset.h"
 #include "base/check.h"
+#include "base/transcode.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -20,7 +20,7 @@ static enum err read_text(struct buf *out, struct errmsg *detail)
     buf_init(&room, 2 * TEXT_BYTES_MAX);
     enum err e = file_read_descriptor(&bytes, STDIN_FILENO, "standard input", detail);
     if (e == ERR_OK)
-        e = charset_read(buf_slice(&bytes), &room, &text, detail);
+        e = transcode_text(buf_slice(&bytes), TRANSCODE_UTF8, &room, &text, detail);
     while (text.length > 0 && strchr("\r\n", text.bytes[text.length - 1]) != NULL)
         text.length--;
     for (size_t i = 0; i < text.length; i++)

@@ -166,8 +166,7 @@ enum exit_code annotate_export_command(struct session *session)
     struct exporter exporter = {.format = format_of(session)};
     const char *path =
         options_have(&session->options, OPTION_FILE) ? session->options.text[OPTION_FILE] : "-";
-    enum err e = part_file_is_stdout(path) ? part_file_begin(&file, path, &detail)
-                                           : part_file_begin_with_mode(&file, path, 0644, &detail);
+    enum err e = part_file_begin(&file, path, &detail);
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
     exporter.stream = file.stream;

@@ -20,6 +20,7 @@ struct import {
     struct import_source source;
     struct import_plan plan;
     long long sums[CHANNEL_SUMS];
+    unsigned accepted; // the kinds of losses that --ignore names
 };
 
 // If `e` is an error, prefixes its message with "cannot import <input name>: ".
@@ -33,11 +34,19 @@ static enum err name_source(const struct import *import, enum err e, struct errm
                       strcmp(name, "-") == 0 ? "standard input" : name, cause.text);
 }
 
+static bool is_import_refused(const struct import *import)
+{
+    return !import_losses_are_accepted(&import->plan.report.losses, import->accepted);
+}
+
+// A refused import writes nothing, and only counts what it would have written.
 static enum err upload(struct import *import, struct channel_upload *items, struct errmsg *detail)
 {
     items->client = &import->session->client;
     items->channel = import->channel;
-    items->is_dry_run = options_have(&import->session->options, OPTION_DRY_RUN);
+    items->is_dry_run |=
+        options_have(&import->session->options, OPTION_DRY_RUN) || is_import_refused(import);
+    memset(import->sums, 0, sizeof import->sums);
     return channel_upload(items, import->sums, detail);
 }
 
@@ -72,35 +81,43 @@ static const char *channel_of(const json_t *document)
 
 static void report_skipped_by_import(void *context, size_t index, const char *reason)
 {
-    const struct import_report *report = context;
-    if (strcmp(reason, "not_newer") == 0)
+    struct import_report *report = context;
+    if (strcmp(reason, "not_newer") == 0) {
         members_append(report->warnings,
                        json_sprintf("item %zu differs from the version in the channel, which is "
                                     "kept because the item's \"modified\" time is not later",
                                     index + 1));
-    else
-        members_append(report->left_out,
-                       json_sprintf("item %zu %s", index + 1,
-                                    strcmp(reason, "foreign") == 0
-                                        ? "is by another author; --as-own imports it as yours"
-                                        : "does not match its author's signature"));
+        return;
+    }
+    bool is_foreign = strcmp(reason, "foreign") == 0;
+    json_t *line = json_sprintf("item %zu %s", index + 1,
+                                is_foreign ? "is by another author; --as-own imports it as yours"
+                                           : "does not match its author's signature");
+    import_losses_add(&report->losses, is_foreign ? LOSS_FOREIGN : LOSS_UNPROVEN, 1,
+                      json_string_value(line));
+    members_append(report->left_out, line);
 }
 
 // Imports a Brusio export. Its annotations are uploaded unchanged, so that the server can verify
-// their signatures.
+// their signatures. Only the server knows which it would skip, so a dry run comes first.
 static enum err import_document(struct import *import, struct errmsg *detail)
 {
     json_t *document = import->source.file.json;
     struct import_report *report = &import->plan.report;
     json_t *items =
         items_of(document) != NULL ? json_incref(items_of(document)) : json_pack("[O]", document);
-    struct channel_upload request = {.item_at = channel_array_item,
+    struct channel_upload request = {.is_dry_run = true,
+                                     .item_at = channel_array_item,
                                      .items = items,
                                      .item_count = json_array_size(items),
                                      .on_skipped = report_skipped_by_import,
                                      .context = report};
+    import_report_continuation(report, members_slice(document, "next"));
     enum err e = upload(import, &request, detail);
-    importer_append(&report->elsewhere, members_slice(document, "next"));
+    request.is_dry_run = options_have(&import->session->options, OPTION_DRY_RUN);
+    request.on_skipped = NULL;
+    if (e == ERR_OK && !request.is_dry_run && !is_import_refused(import))
+        e = upload(import, &request, detail);
     json_decref(items);
     return e;
 }
@@ -213,18 +230,25 @@ static enum exit_code import_file(struct import *import)
     init_plan(import);
     enum err e =
         is_document ? import_document(import, &detail) : import_notes(import, format, &detail);
+    bool is_refused = is_import_refused(import);
     if (e == ERR_OK)
-        import_report_print(session, import->sums, &import->plan.report);
+        import_report_print(session, import->sums, &import->plan.report, is_refused);
     import_plan_release(&import->plan);
-    return e != ERR_OK ? session_fail(session, e, &detail) : session_finish(session);
+    enum exit_code code = e != ERR_OK ? session_fail(session, e, &detail) : session_finish(session);
+    return code == EXIT_CODE_OK && is_refused ? EXIT_CODE_CONDITION : code;
 }
 
 enum exit_code annotate_import_command(struct session *session)
 {
     struct errmsg detail = {0};
     struct import import = {.session = session, .channel = session->options.text[OPTION_CHANNEL]};
+    if (options_have(&session->options, OPTION_IGNORE) &&
+        !import_losses_parse(session->options.text[OPTION_IGNORE], &import.accepted))
+        return session_usage(session, "--ignore takes the codes that a refused import shows in "
+                                      "brackets, such as too_long,invalid_date");
     enum err e =
-        import_source_open(&import.source, session->words[0], session->client.timeout_ms, &detail);
+        import_source_open(&import.source, session->words[0], session->options.text[OPTION_CHARSET],
+                           session->client.timeout_ms, &detail);
     enum exit_code code = e == ERR_OK
                               ? import_file(&import)
                               : session_fail(session, name_source(&import, e, &detail), &detail);

@@ -204,9 +204,10 @@ static const struct command annotate_rows[] = {
      .detail = "Detects the format: browser bookmarks, Web Annotations, or an export of\n"
                "Hypothesis, Pinboard, Pocket, Instapaper or eMule. If a URL has several pages,\n"
                "all pages are imported. The entries become your annotations in --channel.\n"
-               "Entries that cannot be parsed are skipped and reported, as are private entries\n"
-               "unless you pass --with-private. Links to local files and URLs with passwords\n"
-               "count as private. --dry-run prints the report without importing.\n"
+               "Private entries are skipped unless you pass --with-private. Links to local files\n"
+               "and URLs with passwords count as private. If any other entry or field would be\n"
+               "dropped or changed, nothing is imported and the exit code is 4, unless --ignore\n"
+               "accepts that loss. --dry-run prints the report without importing.\n"
                "In a file from 'annotate export', your own annotations are restored under\n"
                "their ids, unless the stored version is at least as new. Other authors'\n"
                "annotations are skipped, or become yours with --as-own. Annotations from\n"
@@ -214,7 +215,7 @@ static const struct command annotate_rows[] = {
      .examples = "brusio annotate import bookmarks.html --channel books",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_AS_OWN) |
                 OPTION_BIT(OPTION_WITH_PRIVATE) | OPTION_BIT(OPTION_DATES) |
-                OPTION_BIT(OPTION_DRY_RUN),
+                OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_IGNORE) | OPTION_BIT(OPTION_CHARSET),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

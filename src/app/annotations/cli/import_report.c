@@ -3,13 +3,17 @@
 #include "base/utf8.h"
 #include "json/members.h"
 
+#include <inttypes.h>
+
 enum { LINES_SHOWN_MAX = 10 };
 
 static void print_import_report_json(const long long sums[CHANNEL_SUMS],
-                                     const struct import_report *report, bool is_dry_run)
+                                     const struct import_report *report, bool is_dry_run,
+                                     bool is_refused)
 {
     struct slice next = buf_slice(&report->elsewhere);
-    json_t *object = json_pack("{ss,sb}", "status", "success", "dry_run", is_dry_run);
+    json_t *object =
+        json_pack("{ss,sb}", "status", is_refused ? "refused" : "success", "dry_run", is_dry_run);
     for (size_t i = 0; i < CHANNEL_SUMS; i++)
         members_put(object, channel_sum_names[i], json_integer(sums[i]));
     members_put_number(object, "left_out", json_array_size(report->left_out));
@@ -18,6 +22,7 @@ static void print_import_report_json(const long long sums[CHANNEL_SUMS],
     members_put(object, "private_reasons", json_incref(report->private_notes));
     members_put(object, "warnings", json_incref(report->warnings));
     members_put(object, "unused_fields", json_incref(report->unused_fields));
+    members_put(object, "losses", import_losses_json(&report->losses));
     members_put(object, "next",
                 next.length > 0 && utf8_is_valid(next) ? members_new_string("", next)
                                                        : json_null());
@@ -61,19 +66,41 @@ static void print_unused_fields(json_t *fields)
         putchar('\n');
 }
 
+static void print_refusal(const struct import_losses *losses)
+{
+    json_t *list = import_losses_json(losses);
+    fflush(stdout);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *loss = json_array_get(list, i);
+        fputs("brusio: ", stderr);
+        output_printable(stderr, members_slice(loss, "message"));
+        if (members_number(loss, "count") > 1)
+            fprintf(stderr, " (%" PRIu64 " in all)", members_number(loss, "count"));
+        fprintf(stderr, " [%s]\n", json_string_value(json_object_get(loss, "code")));
+    }
+    fputs("brusio: no annotations were imported, because data would be lost; remove the causes, or "
+          "accept them with --ignore",
+          stderr);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        fprintf(stderr, "%c%s", i == 0 ? ' ' : ',',
+                json_string_value(json_object_get(json_array_get(list, i), "code")));
+    fputc('\n', stderr);
+    json_decref(list);
+}
+
 void import_report_print(const struct session *session, const long long sums[CHANNEL_SUMS],
-                         const struct import_report *report)
+                         const struct import_report *report, bool is_refused)
 {
     bool is_dry_run = options_have(&session->options, OPTION_DRY_RUN);
     size_t count =
         (size_t)(sums[CHANNEL_CREATED] + sums[CHANNEL_REPLACED] + sums[CHANNEL_UNCHANGED]);
     if (session->output.json) {
-        print_import_report_json(sums, report, is_dry_run);
+        print_import_report_json(sums, report, is_dry_run, is_refused);
         return;
     }
     printf("%s %zu annotation%s: %lld created, %lld replaced, %lld unchanged\n",
-           is_dry_run ? "would import" : "imported", count, plural(count), sums[CHANNEL_CREATED],
-           sums[CHANNEL_REPLACED], sums[CHANNEL_UNCHANGED]);
+           is_dry_run || is_refused ? "would import" : "imported", count, plural(count),
+           sums[CHANNEL_CREATED], sums[CHANNEL_REPLACED], sums[CHANNEL_UNCHANGED]);
     print_list(report->left_out, "item", " skipped");
     print_list(report->private_notes, "private item",
                " skipped (--with-private publishes them to all readers of the channel)");
@@ -84,4 +111,6 @@ void import_report_print(const struct session *session, const long long sums[CHA
         output_printable(stdout, buf_slice(&report->elsewhere));
         printf(": import that URL too\n");
     }
+    if (is_refused)
+        print_refusal(&report->losses);
 }

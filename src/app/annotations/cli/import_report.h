@@ -7,7 +7,8 @@
 #include "cli/session/command.h"
 
 // Text output shows only the first lines of each list in `report`. JSON output has the full lists.
+// If the import `is_refused`, `sums` count what it would have written.
 void import_report_print(const struct session *session, const long long sums[CHANNEL_SUMS],
-                         const struct import_report *report);
+                         const struct import_report *report, bool is_refused);
 
 #endif

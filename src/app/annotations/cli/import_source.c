@@ -51,8 +51,8 @@ static enum err read_path(struct buf *out, const char *path, struct errmsg *prob
     return e;
 }
 
-enum err import_source_open(struct import_source *source, const char *name, long timeout_ms,
-                            struct errmsg *detail)
+enum err import_source_open(struct import_source *source, const char *name, const char *charset,
+                            long timeout_ms, struct errmsg *detail)
 {
     bool is_url = download_is_address(name);
     *source = (struct import_source){0};
@@ -61,7 +61,7 @@ enum err import_source_open(struct import_source *source, const char *name, long
                      ? download(&source->bytes, name, ANNOTATION_PAGES_ACCEPT, timeout_ms, detail)
                      : read_path(&source->bytes, name, detail);
     if (e == ERR_OK)
-        e = source_file_open(&source->file, buf_slice(&source->bytes), name, detail);
+        e = source_file_open(&source->file, buf_slice(&source->bytes), charset, name, detail);
     if (e == ERR_OK && is_url && format_web_annotations.recognizes(&source->file))
         e = annotation_pages_fetch(&source->file.json, name, timeout_ms, detail);
     return e;

@@ -13,9 +13,11 @@ struct import_source {
 
 // `name` is a path, "-" or a URL. For a Web Annotation collection at a URL, all pages are fetched.
 // A file that exceeds IMPORT_SOURCE_BYTES_MAX or does not fit into memory is refused before it is
-// read. Call import_source_close afterwards, even after an error.
+// read. `charset` may be NULL (source_file_open). Call import_source_close afterwards, even after
+// an error.
 WARN_UNUSED enum err import_source_open(struct import_source *source, const char *name,
-                                        long timeout_ms, struct errmsg *detail);
+                                        const char *charset, long timeout_ms,
+                                        struct errmsg *detail);
 void import_source_close(struct import_source *source);
 
 #endif

@@ -124,6 +124,16 @@ static void read_bookmark(struct tree_reader *reader, json_t *json)
 
 static void read_any(struct tree_reader *reader, json_t *json, unsigned built_in_levels);
 
+// Of a folder's own members, only a description or tags are a loss.
+static void skip_folder_member(struct importer *importer, struct slice name)
+{
+    enum field_role role = field_role_of(name);
+    if (role >= FIELD_QUOTE && role <= FIELD_TAGS)
+        importer_count_unused(importer, name);
+    else if (!field_role_is_mark(role))
+        importer_count_metadata(importer, name);
+}
+
 // Reads the bookmarks in a folder. The next `built_in_levels` levels of folders, starting with this
 // one, are built into the browser, so their names do not become tags.
 static void read_tree_folder(struct tree_reader *reader, json_t *json, unsigned built_in_levels)
@@ -143,10 +153,8 @@ static void read_tree_folder(struct tree_reader *reader, json_t *json, unsigned 
         size_t count = reader->count;
         read_any(reader, value,
                  strcmp(name, "roots") == 0 ? 2 : built_in_levels - (built_in_levels > 0));
-        if (count == reader->count && strcmp(name, label) != 0 &&
-            importer_json_has_content(value) &&
-            !field_role_is_mark(field_role_of(slice_of_text(name))))
-            importer_count_unused(reader->importer, slice_of_text(name));
+        if (count == reader->count && strcmp(name, label) != 0 && importer_json_has_content(value))
+            skip_folder_member(reader->importer, slice_of_text(name));
     }
     reader->folder_count = outer_folder_count;
     reader->is_private = was_private;

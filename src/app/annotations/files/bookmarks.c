@@ -17,7 +17,6 @@
 #include "app/annotations/files/markup.h"
 #include "app/annotations/safe_text.h"
 
-#include "base/charset.h"
 #include "base/check.h"
 #include "base/text.h"
 
@@ -106,7 +105,7 @@ static void add_text(struct bookmarks_reader *reader, const char *name, struct s
     struct buf text;
     buf_init(&text, IMPORTER_TEXT_BYTES_MAX);
     markup_append_text(&text, html);
-    if (charset_trim(buf_slice(&text)).length > 0)
+    if (text_trim(buf_slice(&text)).length > 0)
         importer_add_field(reader->importer, slice_of_text(name), buf_slice(&text));
     buf_release(&text);
 }
@@ -141,7 +140,7 @@ static size_t read_link(struct bookmarks_reader *reader, const struct markup_tag
     // Hand-written bookmark lists have a bookmark's comment right after the link.
     size_t title_end = tag->end + title.length;
     struct slice rest = text_until(reader->html, title_end, " a li /li /ul /ol /p h1 h2 h3 /body ");
-    if (!text_begins(rest, "</a>") || charset_trim(rest).length > strlen("</a>"))
+    if (!text_begins(rest, "</a>") || text_trim(rest).length > strlen("</a>"))
         add_text(reader, "comment", rest);
     return title_end + rest.length;
 }
@@ -167,7 +166,9 @@ static size_t read_comment(struct bookmarks_reader *reader, const struct markup_
     struct slice comment = text_until(reader->html, tag->end, " /body ");
     if (reader->has_note)
         add_comment(reader, comment);
-    else if (charset_trim(comment).length > 0)
+    else if (text_trim(comment).length > 0 && reader->next.is_built_in)
+        importer_count_metadata(reader->importer, slice_of_text("folder description"));
+    else if (text_trim(comment).length > 0)
         importer_count_unused(reader->importer, slice_of_text("folder description"));
     return tag->end + comment.length;
 }
@@ -181,7 +182,7 @@ static size_t read_term(struct bookmarks_reader *reader, const struct markup_tag
     end_note(reader);
     buf_init(&plain, IMPORTER_TEXT_BYTES_MAX);
     markup_append_text(&plain, text);
-    if (charset_trim(buf_slice(&plain)).length > 0)
+    if (text_trim(buf_slice(&plain)).length > 0)
         importer_reject(reader->importer, line_at(reader, tag->begin), "has text without a link");
     buf_release(&plain);
     return tag->end + text.length;
@@ -272,7 +273,7 @@ static void bookmarks_read(const struct source_file *file, struct importer *impo
 
 static bool bookmarks_recognizes(const struct source_file *file)
 {
-    struct slice text = charset_trim(file->text);
+    struct slice text = text_trim(file->text);
     struct markup_tag tag;
     if (!text_begins(text, "<"))
         return false;
@@ -303,7 +304,7 @@ static void split(struct slice text, struct slice *title, struct slice *comment)
     while (end < text.length && text.bytes[end] != '\n')
         end++;
     *title = slice_of(text.bytes, end);
-    *comment = end < text.length ? charset_trim(slice_of(text.bytes + end, text.length - end))
+    *comment = end < text.length ? text_trim(slice_of(text.bytes + end, text.length - end))
                                  : slice_of(NULL, 0);
 }
 

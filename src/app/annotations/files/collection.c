@@ -129,7 +129,7 @@ static void count_unused_tag(struct importer *importer, uint8_t name)
 {
     char text[sizeof "tag 0xff"];
     snprintf(text, sizeof text, "tag 0x%02x", (unsigned)name);
-    importer_count_unused(importer, slice_of_text(text));
+    importer_count_metadata(importer, slice_of_text(text));
 }
 
 static void read_file(struct cursor *in, size_t place, struct importer *importer)

@@ -1,6 +1,5 @@
 #include "app/annotations/files/draft.h"
 
-#include "base/charset.h"
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -30,7 +29,7 @@ static void warn_limit(struct draft *draft, const char *what, int limit, const c
 {
     char text[128];
     snprintf(text, sizeof text, "has %s, truncated to the limit of %d %s", what, limit, unit);
-    buf_append_counted(&draft->warnings, slice_of_text(text));
+    importer_append_warning(&draft->warnings, LOSS_TOO_LONG, text);
 }
 
 // --- privacy
@@ -140,8 +139,7 @@ static void append_clean(struct buf *out, struct slice text, bool keeps_lines)
             utf8_append(out, point);
         }
     }
-    while (out->length > begin &&
-           charset_trim(slice_of(out->bytes + out->length - 1, 1)).length == 0)
+    while (out->length > begin && text_trim(slice_of(out->bytes + out->length - 1, 1)).length == 0)
         out->length--;
 }
 
@@ -237,8 +235,8 @@ static void set_text(struct draft *draft, const struct source_note *note)
     if (truncate_text(&draft->text, ANNOTATION_TEXT_BYTES_MAX))
         warn_limit(draft, "a long text", ANNOTATION_TEXT_BYTES_MAX, "bytes");
     if (!utf8_is_valid(buf_slice(&note->text)))
-        buf_append_counted(&draft->warnings,
-                           slice_of_text("has bytes that are not UTF-8, which are replaced"));
+        importer_append_warning(&draft->warnings, LOSS_INVALID_TEXT,
+                                "has bytes that are not UTF-8, which are replaced");
     annotation->text = buf_slice(&draft->text);
 }
 
@@ -296,14 +294,21 @@ static void set_tags(struct draft *draft, const struct source_note *note)
 
 // --- the other fields
 
-static bool set_link(struct annotation *annotation, struct slice link, struct errmsg *reason)
+bool draft_has_internal_link(const struct source_note *note)
 {
     static const char *const internal_schemes[] = {
         "javascript:", "place:", "data:", "about:", "chrome:", "chrome-", "blob:", "edge:", NULL};
+    return starts_with_any(text_trim(buf_slice(&note->link)), internal_schemes);
+}
+
+static bool set_link(struct annotation *annotation, const struct source_note *note,
+                     struct errmsg *reason)
+{
+    struct slice link = buf_slice(&note->link);
     struct link_fault fault;
-    if (charset_trim(link).length == 0)
+    if (text_trim(link).length == 0)
         errmsg_set(reason, ERR_INVALID, "has no link");
-    else if (starts_with_any(charset_trim(link), internal_schemes))
+    else if (draft_has_internal_link(note))
         errmsg_set(reason, ERR_INVALID, "has a browser-internal link");
     else if (annotation_set_link(annotation, link, &fault) != ERR_OK)
         errmsg_set(reason, ERR_INVALID, "has an invalid link: at byte %zu, %s", fault.at,
@@ -332,10 +337,9 @@ static void set_via(struct draft *draft, const struct source_note *note,
     if (draft->annotation.link.length + draft->via.length <= LINK_BYTES_MAX)
         draft->annotation.via = buf_slice(&draft->via);
     else
-        buf_append_counted(
-            &draft->warnings,
-            slice_of_text("is imported without its author's name, because the link and the name "
-                          "together are too long"));
+        importer_append_warning(&draft->warnings, LOSS_TOO_LONG,
+                                "is imported without its author's name, because the link and the "
+                                "name together are too long");
 }
 
 bool draft_compose(struct draft *draft, const struct source_note *note,
@@ -347,7 +351,7 @@ bool draft_compose(struct draft *draft, const struct source_note *note,
         errmsg_set(reason, ERR_INVALID, "%s", note->fault);
         return false;
     }
-    if (!set_link(annotation, buf_slice(&note->link), reason))
+    if (!set_link(annotation, note, reason))
         return false;
     annotation->has_rating = note->has_rating;
     annotation->rating = note->rating;

@@ -8,7 +8,7 @@
 
 struct draft {
     struct annotation annotation; // the result; points into the members below and the source note
-    struct buf warnings;          // length-prefixed messages, one for each truncation
+    struct buf warnings;          // its losses, as importer_append_warning encodes them
     struct buf text;
     struct buf via;
     uint8_t tags[ANNOTATION_TAGS_MAX][ANNOTATION_TAG_BYTES_MAX];
@@ -19,6 +19,9 @@ void draft_release(struct draft *draft);
 
 // Returns why an imported note must not be published, such as "is marked private", or NULL.
 const char *draft_privacy_of(const struct source_note *note);
+
+// Returns whether the note's link works only inside a browser, as "about:config" does.
+bool draft_has_internal_link(const struct source_note *note);
 
 // Builds `draft->annotation` from `note`. The note's author is recorded as the original author
 // (`via`), unless it is `importer`, the importing user. A note without a time gets `undated_ms`.

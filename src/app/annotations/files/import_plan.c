@@ -83,13 +83,33 @@ void import_plan_release(struct import_plan *plan)
     buf_release(&plan->order);
 }
 
-static void report(const struct import_plan *plan, json_t *list, size_t place, struct slice text)
+void import_report_continuation(struct import_report *report, struct slice url)
+{
+    if (url.length == 0)
+        return;
+    importer_append(&report->elsewhere, url);
+    import_losses_add(&report->losses, LOSS_PARTIAL_LISTING, 1,
+                      "the document continues on a page that the file does not contain");
+}
+
+// Appends a sentence about one note to `list`, and returns it. The list owns the result.
+static const char *report(const struct import_plan *plan, json_t *list, size_t place,
+                          struct slice text)
 {
     char line[512];
     snprintf(line, sizeof line, "%s %zu %.*s", plan->unit, place, (int)text.length,
              (const char *)text.bytes);
     utf8_mend(line);
-    members_append(list, json_string(line));
+    json_t *sentence = json_string(line);
+    members_append(list, sentence);
+    return json_string_value(sentence);
+}
+
+static void warn_of_loss(struct import_plan *plan, enum import_loss loss, size_t place,
+                         struct slice text)
+{
+    import_losses_add(&plan->report.losses, loss, 1,
+                      report(plan, plan->report.warnings, place, text));
 }
 
 static void warn(const struct import_plan *plan, size_t place, const char *text)
@@ -239,8 +259,8 @@ static const struct entry *find_stored_at(const struct import_plan *plan,
     return NULL;
 }
 
-// Finds the version of a note that an import before release 0.2.0 has stored. For a time without a
-// zone, that import derived the id from the time in its own zone, so this function tries every
+// Finds a stored note whose id was derived from a time without a zone, as the importing machine
+// interpreted it. That zone is unknown, so this function tries every
 // zone. In this machine's zone, it also finds a note whose text has changed.
 static const struct entry *find_earlier_import(const struct import_plan *plan,
                                                const struct source_note *note,
@@ -306,7 +326,10 @@ static void merge(struct import_plan *plan, struct entry *entry, size_t place,
     set_value(entry, &merged);
     snprintf(text, sizeof text, "repeats %s %zu and is merged into it%s", plan->unit, entry->place,
              is_complete ? "" : "; a conflicting rating or excess tags are dropped");
-    warn(plan, place, text);
+    if (is_complete)
+        warn(plan, place, text);
+    else
+        warn_of_loss(plan, LOSS_REPEATED_ITEM, place, slice_of_text(text));
 }
 
 // Assigns the annotation's id and adds the annotation to the import plan. Returns false, and sets
@@ -346,10 +369,23 @@ static bool add(struct import_plan *plan, const struct source_note *note,
     return true;
 }
 
-static void report_all(const struct import_plan *plan, size_t place, const struct buf *warnings)
+static void report_all(struct import_plan *plan, size_t place, const struct buf *warnings)
 {
-    for (struct cursor in = cursor_of(buf_slice(warnings)); cursor_left(&in) > 0;)
-        report(plan, plan->report.warnings, place, cursor_counted(&in));
+    for (struct cursor in = cursor_of(buf_slice(warnings)); cursor_left(&in) > 0;) {
+        enum import_loss loss = cursor_u8(&in);
+        warn_of_loss(plan, loss, place, cursor_counted(&in));
+    }
+}
+
+static void report_left_out(struct import_plan *plan, const struct source_note *note,
+                            const char *reason)
+{
+    const char *line = report(plan, plan->report.left_out, note->place, slice_of_text(reason));
+    // Firefox exports its own views, such as "Most Visited", as bookmarks.
+    if (!text_begins(buf_slice(&note->link), "place:"))
+        import_losses_add(&plan->report.losses,
+                          draft_has_internal_link(note) ? LOSS_INTERNAL_LINK : LOSS_INVALID_ITEM, 1,
+                          line);
 }
 
 // Converts a note to an annotation and adds it to the import plan. Returns false if the note is
@@ -369,7 +405,7 @@ static bool import_note(struct import_plan *plan, const struct source_note *note
         report_all(plan, note->place, &note->warnings);
         report_all(plan, note->place, &draft.warnings);
     } else {
-        report(plan, plan->report.left_out, note->place, slice_of_text(reason.text));
+        report_left_out(plan, note, reason.text);
     }
     draft_release(&draft);
     return is_imported;
@@ -468,6 +504,24 @@ static void finish_entry(const struct import_plan *plan, struct entry *entry)
     set_value(entry, &annotation);
 }
 
+static void report_lost_fields(struct import_report *report, json_t *fields)
+{
+    const char *name;
+    const json_t *values;
+    uint64_t count = 0;
+    struct buf text;
+    buf_init(&text, SIZE_MAX);
+    json_object_foreach(fields, name, values)
+    {
+        buf_append_format(&text, "%s \"%s\"", count == 0 ? "these fields are not imported:" : ",",
+                          name);
+        count += (uint64_t)json_integer_value(values);
+    }
+    buf_append_u8(&text, 0);
+    import_losses_add(&report->losses, LOSS_IGNORED_FIELD, count, (const char *)text.bytes);
+    buf_release(&text);
+}
+
 enum err import_plan_take(struct import_plan *plan, const struct note_format *format,
                           const struct source_file *file, struct errmsg *problem)
 {
@@ -475,12 +529,12 @@ enum err import_plan_take(struct import_plan *plan, const struct note_format *fo
     plan->unit = format->unit;
     importer_init(&importer, take_note, plan);
     importer.date_order = plan->date_order;
-    importer.charset = file->charset;
     format->read(file, &importer);
     enum err e = importer.error;
     if (e != ERR_OK)
         *problem = importer.problem;
-    buf_append_slice(&plan->report.elsewhere, buf_slice(&importer.elsewhere));
+    import_report_continuation(&plan->report, buf_slice(&importer.elsewhere));
+    report_lost_fields(&plan->report, importer.lost_fields);
     CHECK(json_object_update(plan->report.unused_fields, importer.unused_fields) == 0);
     importer_release(&importer);
     for (size_t i = 0; i < plan->count && e == ERR_OK; i++) {

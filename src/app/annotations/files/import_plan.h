@@ -29,10 +29,14 @@
 struct import_report {
     json_t *left_out;
     json_t *private_notes;
-    json_t *warnings;      // problems with notes that were imported nevertheless
-    json_t *unused_fields; // maps a field name to the number of values not imported
-    struct buf elsewhere;  // URL of further notes that the file links to but does not contain
+    json_t *warnings;            // problems with notes that were imported nevertheless
+    json_t *unused_fields;       // maps a field name to the number of values not imported
+    struct buf elsewhere;        // URL of further notes that the file links to but does not contain
+    struct import_losses losses; // those of the entries above that drop or change data
 };
+
+// Records that the file continues at `url`, unless that is empty.
+void import_report_continuation(struct import_report *report, struct slice url);
 
 struct import_plan {
     uint8_t author[ANNOTATION_AUTHOR_BYTES];

@@ -3,7 +3,6 @@
 #include "app/annotations/annotation.h"
 #include "app/annotations/files/importer_field.h"
 #include "app/annotations/files/loose_time.h"
-#include "base/charset.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "base/utf8.h"
@@ -43,8 +42,11 @@ static void init_buf(struct buf *buf)
 
 void importer_init(struct importer *importer, importer_take *take, void *context)
 {
-    *importer = (struct importer){.take = take, .context = context, .unused_fields = json_object()};
-    CHECK(importer->unused_fields != NULL);
+    *importer = (struct importer){.take = take,
+                                  .context = context,
+                                  .unused_fields = json_object(),
+                                  .lost_fields = json_object()};
+    CHECK(importer->unused_fields != NULL && importer->lost_fields != NULL);
     for_each_buf(importer, init_buf);
     buf_init(&importer->elsewhere, LINK_BYTES_MAX);
 }
@@ -54,6 +56,7 @@ void importer_release(struct importer *importer)
     for_each_buf(importer, buf_release);
     buf_release(&importer->elsewhere);
     json_decref(importer->unused_fields);
+    json_decref(importer->lost_fields);
 }
 
 void importer_begin(struct importer *importer, size_t place)
@@ -71,37 +74,9 @@ void importer_begin(struct importer *importer, size_t place)
     note->has_ambiguous_date = false;
 }
 
-static bool has_replacement(const struct buf *text)
-{
-    static const char replacement[] = "\xef\xbf\xbd";
-    return text->length > 0 &&
-           memmem(text->bytes, text->length, replacement, strlen(replacement)) != NULL;
-}
-
-static void warn_of_charset(struct importer *importer)
-{
-    struct source_note *note = &importer->note;
-    const struct buf *const texts[] = {&note->link, &note->title, &note->quote, &note->text,
-                                       &note->via,  &note->tags,  NULL};
-    bool is_ascii = true;
-    bool is_repaired = false;
-    for (size_t i = 0; texts[i] != NULL; i++) {
-        is_ascii &= charset_guess(buf_slice(texts[i])) == GUESS_ASCII;
-        is_repaired |= has_replacement(texts[i]);
-    }
-    if (has_replacement(&note->link))
-        note->fault = "has an invalid byte in its link";
-    else if (is_repaired)
-        importer_warn(importer, "has invalid bytes, which are replaced");
-    else if (!is_ascii && importer->charset == GUESS_WINDOWS_1252)
-        importer_warn(importer, "is not UTF-8, and was read as Windows-1252");
-}
-
 void importer_end(struct importer *importer)
 {
     importer_store_choices(importer);
-    if (importer->charset == GUESS_DAMAGED_UTF8 || importer->charset == GUESS_WINDOWS_1252)
-        warn_of_charset(importer);
     if (importer->error == ERR_OK)
         importer->error = importer->take(importer->context, &importer->note, &importer->problem);
 }
@@ -115,17 +90,23 @@ void importer_reject(struct importer *importer, size_t place, const char *fault)
 
 // --- the report
 
-void importer_warn(struct importer *importer, const char *format, ...)
+void importer_append_warning(struct buf *warnings, enum import_loss loss, const char *text)
+{
+    buf_append_u8(warnings, (uint8_t)loss);
+    buf_append_counted(warnings, slice_of_text(text));
+}
+
+void importer_warn(struct importer *importer, enum import_loss loss, const char *format, ...)
 {
     char text[256];
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    buf_append_counted(&importer->note.warnings, slice_of_text(text));
+    importer_append_warning(&importer->note.warnings, loss, text);
 }
 
-void importer_count_unused(struct importer *importer, struct slice name)
+static void count_field(json_t *fields, struct slice name)
 {
     char text[SHOWN_BYTES_MAX + 1] = "(unnamed)";
     const char *key = text;
@@ -133,11 +114,21 @@ void importer_count_unused(struct importer *importer, struct slice name)
         snprintf(text, sizeof text, "%.*s", (int)utf8_prefix(name, SHOWN_BYTES_MAX),
                  (const char *)name.bytes);
     utf8_mend(text);
-    if (!members_have(importer->unused_fields, key) &&
-        json_object_size(importer->unused_fields) >= UNUSED_FIELDS_MAX)
+    if (!members_have(fields, key) && json_object_size(fields) >= UNUSED_FIELDS_MAX)
         key = "(other fields)";
-    members_put_number(importer->unused_fields, key,
-                       members_number(importer->unused_fields, key) + 1);
+    members_put_number(fields, key, members_number(fields, key) + 1);
+}
+
+void importer_count_metadata(struct importer *importer, struct slice name)
+{
+    count_field(importer->unused_fields, name);
+}
+
+void importer_count_unused(struct importer *importer, struct slice name)
+{
+    count_field(importer->unused_fields, name);
+    if (!field_is_metadata(name))
+        count_field(importer->lost_fields, name);
 }
 
 // --- texts and tags
@@ -156,7 +147,7 @@ void importer_append_line(struct buf *out, struct slice text)
 
 void importer_add_tag(struct importer *importer, struct slice tag)
 {
-    tag = charset_trim(tag);
+    tag = text_trim(tag);
     // Truncate a huge tag. The result still exceeds the length limit for tags, so draft.c will warn
     // about it.
     tag.length = utf8_prefix(tag, 4 * (size_t)ANNOTATION_TAG_BYTES_MAX);
@@ -195,7 +186,7 @@ static void split_tags(struct importer *importer, struct slice list, uint8_t sep
     for (size_t from = 0, end = 0; list.length > 0 && end <= list.length; end++) {
         if (end < list.length && list.bytes[end] != separator)
             continue;
-        struct slice tag = charset_trim(slice_of(list.bytes + from, end - from));
+        struct slice tag = text_trim(slice_of(list.bytes + from, end - from));
         bool is_quoted = is_between(tag, '"', '"') || is_between(tag, '\'', '\'');
         importer_add_tag(importer, unquotes && is_quoted ? without_ends(tag) : tag);
         from = end + 1;
@@ -210,7 +201,7 @@ void importer_split_tags(struct importer *importer, struct slice list, uint8_t s
 void importer_add_tags(struct importer *importer, struct slice list)
 {
     const char *separator = ",|;";
-    list = charset_trim(list);
+    list = text_trim(list);
     if (list.length == 0 || (is_between(list, '[', ']') && add_json_tags(importer, list)))
         return;
     if (is_between(list, '[', ']') && memchr(list.bytes, ']', list.length - 1) == NULL)
@@ -228,7 +219,8 @@ static void report_bad_time(struct importer *importer, struct slice trimmed)
     bool is_ambiguous =
         loose_date_read(trimmed, importer->date_order, &date) > 0 && date.is_ambiguous;
     if (!is_ambiguous)
-        importer_warn(importer, "has the invalid date \"%.*s\", which is ignored",
+        importer_warn(importer, LOSS_INVALID_DATE,
+                      "has the invalid date \"%.*s\", which is ignored",
                       (int)utf8_prefix(trimmed, SHOWN_BYTES_MAX), (const char *)trimmed.bytes);
     if (importer->note.bad_time.length > 0 && !is_ambiguous)
         return;
@@ -239,7 +231,7 @@ static void report_bad_time(struct importer *importer, struct slice trimmed)
 
 struct loose_time importer_read_time(struct importer *importer, const struct buf *text)
 {
-    struct slice trimmed = charset_trim(buf_slice(text));
+    struct slice trimmed = text_trim(buf_slice(text));
     struct loose_time time = {0};
     if (trimmed.length > 0 && !loose_time_read(trimmed, importer->date_order, &time))
         report_bad_time(importer, trimmed);
@@ -249,16 +241,18 @@ struct loose_time importer_read_time(struct importer *importer, const struct buf
 void importer_set_rating(struct importer *importer, double value, double best)
 {
     if (!(best > 0 && value >= 0 && value <= best)) {
-        importer_warn(importer, "has the rating %g, which is not between 0 and %g and is ignored",
-                      value, best);
+        importer_warn(importer, LOSS_INVALID_RATING,
+                      "has the rating %g, which is not between 0 and %g and is ignored", value,
+                      best);
         return;
     }
     double stars = value / best * ANNOTATION_RATING_MAX;
     importer->note.has_rating = true;
     importer->note.rating = (uint8_t)(stars + 0.5);
     if (stars - importer->note.rating > 0.001 || importer->note.rating - stars > 0.001)
-        importer_warn(importer, "has the rating %g of %g, which is rounded to %u of %d", value,
-                      best, (unsigned)importer->note.rating, ANNOTATION_RATING_MAX);
+        importer_warn(importer, LOSS_ROUNDED_RATING,
+                      "has the rating %g of %g, which is rounded to %u of %d", value, best,
+                      (unsigned)importer->note.rating, ANNOTATION_RATING_MAX);
 }
 
 // Parses stars such as "***", or filled stars followed by empty ones.
@@ -287,7 +281,7 @@ static bool importer_take_number(struct slice *text, double *out)
 {
     double scale = 0; // place value of the next fractional digit; 0 before the decimal point
     size_t at = 0;
-    *text = charset_trim(*text);
+    *text = text_trim(*text);
     for (*out = 0; at < text->length; at++) {
         uint8_t byte = text->bytes[at];
         if (text_is_digit(byte) && scale == 0) {
@@ -302,7 +296,7 @@ static bool importer_take_number(struct slice *text, double *out)
         }
     }
     if (at > 0)
-        *text = charset_trim(slice_of(text->bytes + at, text->length - at));
+        *text = text_trim(slice_of(text->bytes + at, text->length - at));
     return at > 0;
 }
 
@@ -338,6 +332,7 @@ void importer_parse_rating(struct importer *importer, struct slice text)
         (parse_stars(text, &value, &best) || parse_fraction(text, &value, &best)))
         importer_set_rating(importer, value, best);
     else
-        importer_warn(importer, "has the invalid rating \"%.*s\", which is ignored",
+        importer_warn(importer, LOSS_INVALID_RATING,
+                      "has the invalid rating \"%.*s\", which is ignored",
                       (int)utf8_prefix(text, SHOWN_BYTES_MAX), (const char *)text.bytes);
 }

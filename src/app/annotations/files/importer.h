@@ -14,8 +14,8 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_IMPORTER_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_IMPORTER_H
 
+#include "app/annotations/files/import_loss.h"
 #include "app/annotations/files/loose_time.h"
-#include "base/charset.h"
 
 #include <jansson.h>
 
@@ -39,7 +39,7 @@ struct source_note {
     struct buf text;
     struct buf via;      // the original author
     struct buf tags;     // a sequence of length-prefixed strings
-    struct buf warnings; // length-prefixed messages, such as "has an invalid rating"
+    struct buf warnings; // its losses, as importer_append_warning encodes them
     bool is_private;
     bool has_password; // the row has a password field, which may be empty
     bool has_rating;
@@ -72,8 +72,8 @@ struct importer {
     importer_take *take;
     void *context;
     enum date_order date_order; // day first or month first, for all dates in the file
-    enum charset_guess charset; // how the file was decoded, if that needs a warning
     json_t *unused_fields;      // maps a field name to the number of values that were not stored
+    json_t *lost_fields;        // the same for the fields that are not just metadata
     struct buf elsewhere;       // the URL of further notes that the file refers to but omits
     enum err error;             // once set, no more notes are delivered and the import must fail
     struct errmsg problem;
@@ -89,13 +89,19 @@ void importer_end(struct importer *importer);
 // Passes an unreadable row to the `take` callback. `fault` is the reason, a string literal.
 void importer_reject(struct importer *importer, size_t place, const char *fault);
 
-// Adds a warning to the current note. The import's report prefixes the text with the note's
+// Records a loss in the current note. The import's report prefixes the text with the note's
 // position, as in "line 3 has an invalid rating".
-void importer_warn(struct importer *importer, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+void importer_warn(struct importer *importer, enum import_loss loss, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
-// Counts, for the import's report, one value of the field `name` that was not imported.
+// Appends a loss to a list of warnings: one byte for its kind, and the length-prefixed text.
+void importer_append_warning(struct buf *warnings, enum import_loss loss, const char *text);
+
+// Counts one value of the field `name` that was not imported. That is a loss, unless
+// field_is_metadata.
 void importer_count_unused(struct importer *importer, struct slice name);
+// Counts one value that was not imported, but is no loss whatever its name.
+void importer_count_metadata(struct importer *importer, struct slice name);
 
 // Appends as much of `text` as fits into `out`.
 void importer_append(struct buf *out, struct slice text);

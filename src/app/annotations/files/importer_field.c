@@ -1,6 +1,5 @@
 #include "app/annotations/files/importer_field.h"
 
-#include "base/charset.h"
 #include "base/text.h"
 #include "json/members.h"
 
@@ -38,6 +37,26 @@ static const char *const names_of[FIELD_UNKNOWN] = {
     [FIELD_PASSWORD] = " pass pwd pw ",
 };
 
+// The metadata in the exports of browsers, bookmark services, Hypothesis and W3C annotation tools.
+static const char metadata_names[] =
+    // identifiers and versions
+    " guid uuid uid hash meta slug index cursor typecode root parent parentid collectionid "
+    "createdbyid userid hashedurl indexversion metainfo synctransactionversion canonical links "
+    "consumer generator generated via groupid urnbrusioproof "
+    // icons and previews
+    "icon iconuri iconurl iconweight favicon color cover thumbnail image imageurl preview "
+    "previewpicture previewsize webslice islivepreview feedurl pdf readable monolith "
+    // the state of the reading list
+    "toread unread read seen status state location readingprogress archived isarchived starred "
+    "isstarred starredat favorite favourite flagged moderation moderationstatus actions aitagged "
+    "clientside lastvisit lastvisited datelastused lastpreserved importdate archivedat annos "
+    // properties of the linked page
+    "type format mimetype language charset lastcharset domain domainname readingtime wordcount "
+    "httpstatus headers publishedat publishedby givenurl originurl document page "
+    // the presentation of a note, its author's profile, and the position of a quotation
+    "selector ranges startoffset endoffset prefix suffix scope styleclass stylesheet renderedvia "
+    "textdirection processinglanguage accessibility purpose userinfo username useremail mentions ";
+
 static const char *const password_stems[] = {"passwor",    "passwd",   "passphrase", "kennwort",
                                              "motdepasse", "contrase", "wachtwoord"};
 
@@ -74,7 +93,7 @@ static void normalize(struct slice text, char out[WORD_BYTES])
 static bool is_one_of(struct slice value, const char *words)
 {
     char word[WORD_BYTES];
-    value = charset_trim(value);
+    value = text_trim(value);
     normalize(value, word);
     // The length check rejects values from which `normalize` removed punctuation: "-1" is not "1".
     return strlen(word) == value.length + 2 && strstr(words, word) != NULL;
@@ -116,6 +135,24 @@ enum field_role field_role_of(struct slice name)
     return look_up(name, &rank);
 }
 
+bool field_is_metadata(struct slice name)
+{
+    char word[WORD_BYTES];
+    normalize(name, word);
+    switch (field_role_of(name)) {
+    case FIELD_ID:
+    case FIELD_AUTHOR:   // that of the linked page
+    case FIELD_CREATED:  // a further timestamp
+    case FIELD_MODIFIED: // the same
+    case FIELD_FOLDER:   // a built-in one
+    case FIELD_PUBLISHED:
+    case FIELD_PASSWORD:
+        return true;
+    default:
+        return strstr(metadata_names, word) != NULL;
+    }
+}
+
 // --- privacy
 
 bool field_role_is_mark(enum field_role role)
@@ -133,7 +170,7 @@ static bool looks_like_date(struct slice value)
 
 static bool is_private(enum field_role role, struct slice value)
 {
-    value = charset_trim(value);
+    value = text_trim(value);
     switch (role) {
     case FIELD_PRIVATE:
         return value.length > 0 && !is_one_of(value, no_words);
@@ -214,7 +251,7 @@ void importer_skip_field(struct importer *importer, struct slice name, struct sl
     enum field_role role = field_role_of(name);
     importer->note.is_private |= is_private(role, value);
     importer->note.has_password |= role == FIELD_PASSWORD;
-    if (!field_role_is_mark(role) && charset_trim(value).length > 0)
+    if (!field_role_is_mark(role) && text_trim(value).length > 0)
         importer_count_unused(importer, name);
 }
 
@@ -268,9 +305,9 @@ static bool store(struct importer *importer, enum field_role role, struct slice 
         return true;
     case FIELD_ID:
     case FIELD_PARENT:
-        if (id->length > 0 || !text_begins(charset_trim(value), ANNOTATION_URN))
+        if (id->length > 0 || !text_begins(text_trim(value), ANNOTATION_URN))
             return false;
-        importer_append(id, charset_trim(value));
+        importer_append(id, text_trim(value));
         return true;
     default:
         return false;
@@ -281,7 +318,7 @@ void importer_add_field(struct importer *importer, struct slice name, struct sli
 {
     size_t rank;
     enum field_role role = look_up(name, &rank);
-    struct slice trimmed = charset_trim(value);
+    struct slice trimmed = text_trim(value);
     if (role <= FIELD_MODIFIED && trimmed.length > 0 && !is_page_number(name, trimmed))
         choose(importer, &importer->choices[role], rank, name, trimmed);
     else if (value.length == 0 || !store(importer, role, value))

@@ -41,6 +41,10 @@ enum field_role field_role_of(struct slice name);
 
 bool field_role_is_mark(enum field_role role);
 
+// Returns true if the field describes a note in the program that exported it, as an ID, an icon or
+// a reading state does, and holds nothing that a person has written.
+bool field_is_metadata(struct slice name);
+
 // Returns true if this field makes its note private.
 bool field_is_private(struct slice name, struct slice value);
 // Returns true if a member of the JSON object makes it, and all notes inside it, private.

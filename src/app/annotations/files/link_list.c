@@ -4,7 +4,6 @@
 //     https://example.org | Title
 #include "app/annotations/files/note_format.h"
 
-#include "base/charset.h"
 #include "base/text.h"
 
 enum { LINES_EXAMINED_MAX = 100 };
@@ -37,7 +36,7 @@ static bool next_line(struct slice text, size_t *at, struct slice *out)
         return false;
     while (end < text.length && text.bytes[end] != '\n' && text.bytes[end] != '\r')
         end++;
-    *out = charset_trim(slice_of(text.bytes + *at, end - *at));
+    *out = text_trim(slice_of(text.bytes + *at, end - *at));
     bool is_crlf = end + 1 < text.length && text.bytes[end] == '\r' && text.bytes[end + 1] == '\n';
     *at = end + (is_crlf ? 2 : 1);
     return true;
@@ -81,10 +80,10 @@ static void read_url_and_title(struct source_note *note, struct slice line)
     size_t end = 0;
     while (end < line.length && line.bytes[end] != ' ' && line.bytes[end] != '\t')
         end++;
-    struct slice title = charset_trim(slice_of(line.bytes + end, line.length - end));
+    struct slice title = text_trim(slice_of(line.bytes + end, line.length - end));
     if (title.length > 0 && (title.bytes[0] == '|' || title.bytes[0] == '-') &&
         (title.length == 1 || title.bytes[1] == ' '))
-        title = charset_trim(slice_of(title.bytes + 1, title.length - 1));
+        title = text_trim(slice_of(title.bytes + 1, title.length - 1));
     importer_append(&note->link, slice_of(line.bytes, end));
     importer_append(&note->title, title);
 }
@@ -97,7 +96,7 @@ static void link_list_read(const struct source_file *file, struct importer *impo
         number++;
         if (!is_entry(line)) {
             if (line.length > 0)
-                importer_count_unused(importer, slice_of_text("# comment"));
+                importer_count_metadata(importer, slice_of_text("# comment"));
             continue;
         }
         line = unquoted(line);

@@ -1,14 +1,12 @@
 #include "app/annotations/files/markup.h"
 
 #include "app/annotations/files/importer.h"
-#include "base/charset.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "base/transcode.h"
 #include "base/utf8.h"
 
-#include <errno.h>
 #include <gumbo.h>
-#include <iconv.h>
 
 enum {
     TAG_BYTES_MAX = 4 << 20, // large, because browsers embed a page's icon in the <A> tag
@@ -17,7 +15,6 @@ enum {
     REFERENCE_BYTES_MAX = 40,
     ESCAPE_GROWTH_MAX = 5, // "&" becomes "&amp;"
     CHARSET_SEARCH_BYTES = 4096,
-    CHARSET_NAME_BYTES = 32,
 };
 
 static const char block_elements[] =
@@ -388,17 +385,17 @@ static void take_charset(void *context, struct slice name, struct slice value)
     }
     char *charset = context;
     size_t end = skip_until(value, at, ";/");
-    if (at >= value.length || end - at >= CHARSET_NAME_BYTES)
+    if (at >= value.length || end - at >= MARKUP_CHARSET_BYTES)
         return;
     for (size_t i = at; i < end; i++)
         charset[i - at] = (char)text_lower(value.bytes[i]);
     charset[end - at] = '\0';
 }
 
-static void find_charset(struct slice bytes, char charset[CHARSET_NAME_BYTES])
+static void find_charset(struct slice bytes, char charset[MARKUP_CHARSET_BYTES])
 {
     struct markup_tag tag;
-    struct slice head = charset_trim(bytes);
+    struct slice head = text_trim(bytes);
     charset[0] = '\0';
     if (byte_at(head, 0) != '<')
         return;
@@ -409,18 +406,13 @@ static void find_charset(struct slice bytes, char charset[CHARSET_NAME_BYTES])
             markup_visit_attributes(head, &tag, take_charset, charset);
 }
 
-bool markup_declares_charset(struct slice bytes)
-{
-    char charset[CHARSET_NAME_BYTES];
-    find_charset(bytes, charset);
-    return charset[0] != '\0' && !text_begins(slice_of_text(charset), "utf");
-}
-
 // Returns the name to pass to iconv. Like browsers, maps some legacy charsets to their supersets,
 // such as ISO-8859-1 to CP1252 (WHATWG Encoding Standard).
 static const char *iconv_name(const char *charset)
 {
     static const char *const supersets[][2] = {
+        // The declaration was readable as ASCII, so the file is not UTF-16.
+        {" utf-8 utf8 utf-16 utf-16le utf-16be unicode ", TRANSCODE_UTF8},
         {" iso-8859-1 latin1 us-ascii ascii ", "CP1252"},
         {" iso-8859-9 ", "CP1254"},
         {" shift_jis shift-jis x-sjis windows-31j ", "CP932"},
@@ -432,36 +424,8 @@ static const char *iconv_name(const char *charset)
     return charset;
 }
 
-enum err markup_decode(struct slice bytes, struct buf *out, struct errmsg *problem)
+const char *markup_declared_charset(struct slice bytes, char room[MARKUP_CHARSET_BYTES])
 {
-    char charset[CHARSET_NAME_BYTES];
-    find_charset(bytes, charset);
-    iconv_t converter = iconv_open("UTF-8", iconv_name(charset));
-    if ((intptr_t)converter == -1)
-        return errmsg_set(problem, ERR_INVALID,
-                          "the file declares the unknown charset \"%s\": save it as UTF-8",
-                          charset);
-    char *in = (char *)bytes.bytes; // casting away const is safe: iconv only reads its input
-    size_t in_left = bytes.length;
-    enum { INVALID_BYTES_MAX = 16 }; // more mean that the declaration is wrong
-    for (unsigned invalid = 0; in_left > 0 && invalid < INVALID_BYTES_MAX;) {
-        char chunk[4096];
-        char *next = chunk;
-        size_t room = sizeof chunk;
-        bool is_invalid =
-            iconv(converter, &in, &in_left, &next, &room) == (size_t)-1 && errno != E2BIG;
-        buf_append(out, chunk, sizeof chunk - room);
-        if (is_invalid && in_left > 0 && ++invalid < INVALID_BYTES_MAX) {
-            utf8_append(out, CHARSET_REPLACEMENT);
-            in++;
-            in_left--;
-        }
-    }
-    iconv_close(converter);
-    if (in_left > 0 || out->overflown)
-        return errmsg_set(
-            problem, ERR_INVALID,
-            "byte %zu is not valid in the declared charset %s: save the file as UTF-8",
-            bytes.length - in_left + 1, charset);
-    return ERR_OK;
+    find_charset(bytes, room);
+    return room[0] != '\0' ? iconv_name(room) : TRANSCODE_UTF8;
 }

@@ -38,10 +38,10 @@ void markup_append_text(struct buf *out, struct slice html);
 // Appends `text`, escaped for use as element content or as a quoted attribute value.
 void markup_append_escaped(struct buf *out, struct slice text);
 
-// Returns true if `bytes` is HTML with a <meta> element that names a charset other than Unicode.
-bool markup_declares_charset(struct slice bytes);
-// Converts HTML from the charset in its <meta> element to UTF-8. Returns ERR_INVALID if the charset
-// is unknown or many bytes are not valid in it. A few such bytes become U+FFFD.
-WARN_UNUSED enum err markup_decode(struct slice bytes, struct buf *out, struct errmsg *problem);
+enum { MARKUP_CHARSET_BYTES = 32 };
+
+// Returns the character set that a <meta> element of `bytes` declares, or else TRANSCODE_UTF8. The
+// result may point into `room`.
+const char *markup_declared_charset(struct slice bytes, char room[MARKUP_CHARSET_BYTES]);
 
 #endif

@@ -1,10 +1,10 @@
 #include "app/annotations/files/note_format.h"
 
 #include "app/annotations/files/markup.h"
-#include "base/charset.h"
 #include "base/check.h"
 #include "base/file_type.h"
 #include "base/text.h"
+#include "base/transcode.h"
 #include "base/utf8.h"
 #include "json/members.h"
 
@@ -16,7 +16,6 @@
     "SELECT url, b.title, dateAdded FROM moz_bookmarks b JOIN moz_places p ON p.id = b.fk"
 
 enum {
-    UTF8_GROWTH_MAX = 3,            // most UTF-8 bytes that one byte of another encoding becomes
     WORKING_BYTES = 32 << 20,       // memory reserve for the current note, a request and its reply
     UNCHECKED_BYTES_MAX = 64 << 10, // source_check_memory skips its test below this size
     OUTPUT_BYTES_MAX = 64 << 20,    // limit on buffered export output
@@ -44,7 +43,7 @@ static bool looks_like_json(struct slice text)
 {
     if (text.length == 0 || (text.bytes[0] != '{' && text.bytes[0] != '['))
         return false;
-    struct slice rest = charset_trim(slice_of(text.bytes + 1, text.length - 1));
+    struct slice rest = text_trim(slice_of(text.bytes + 1, text.length - 1));
     return rest.length == 0 || !text_is_letter(rest.bytes[0]) || text_begins(rest, "null");
 }
 
@@ -85,52 +84,54 @@ static enum err parse_json(struct source_file *file, struct errmsg *problem)
     return e == ERR_OK ? source_check_memory(text.length, problem) : e;
 }
 
-// Returns false unless the file is Windows-1252, or UTF-8 with a few invalid bytes.
-static bool decode_by_guess(struct source_file *file)
+static bool is_ascii(struct slice bytes)
 {
-    size_t mark_bytes = 0;
-    if (charset_detect(file->bytes, &mark_bytes) != CHARSET_UTF8)
-        return false;
-    struct slice text = slice_of(file->bytes.bytes + mark_bytes, file->bytes.length - mark_bytes);
-    file->charset = charset_guess(file->bytes);
-    if (file->charset == GUESS_WINDOWS_1252)
-        charset_convert_windows_1252(text, &file->room);
-    else if (file->charset == GUESS_DAMAGED_UTF8)
-        charset_repair_utf8(text, &file->room);
-    file->text = buf_slice(&file->room);
-    return file->text.length > 0;
+    for (size_t i = 0; i < bytes.length; i++)
+        if (bytes.bytes[i] >= 0x80)
+            return false;
+    return true;
 }
 
-static enum err decode_text(struct source_file *file, struct errmsg *problem)
+static enum err decode_text(struct source_file *file, const char *charset, struct errmsg *problem)
 {
-    bool is_utf8 = utf8_is_valid(file->bytes) && memchr(file->bytes.bytes, 0, 2) == NULL;
-    // Ignore the charset that the HTML declares if the bytes are valid UTF-8, because a file that
-    // was saved again as UTF-8 often keeps its old declaration.
-    enum err e = is_utf8 ? ERR_OK : source_check_memory(2 * file->room.max, problem);
-    if (e == ERR_OK && !is_utf8 && markup_declares_charset(file->bytes)) {
-        e = markup_decode(file->bytes, &file->room, problem);
-        file->text = buf_slice(&file->room);
-        file->charset = GUESS_DAMAGED_UTF8; // the notes with a replaced byte get a warning
-        return e;
+    char declared[MARKUP_CHARSET_BYTES];
+    struct errmsg cause;
+    struct slice bytes = file->bytes;
+    bool is_utf8 = utf8_is_valid(bytes);
+    if (charset == NULL) {
+        charset = markup_declared_charset(bytes, declared);
+        // An editor that saves a file as UTF-8 does not update its declaration.
+        if (strcmp(charset, TRANSCODE_UTF8) != 0 && is_utf8 && !is_ascii(bytes))
+            return errmsg_set(problem, ERR_INVALID,
+                              "the file declares the character set %s, but is valid UTF-8; name "
+                              "the character set of the file, as in --charset utf-8",
+                              declared);
     }
-    if (e == ERR_OK && !is_utf8 && decode_by_guess(file))
-        return ERR_OK;
-    return e == ERR_OK ? charset_read(file->bytes, &file->room, &file->text, problem) : e;
+    bool is_converted = !is_utf8 || strcmp(charset, TRANSCODE_UTF8) != 0;
+    enum err e = is_converted ? source_check_memory(2 * file->room.max, problem) : ERR_OK;
+    if (e != ERR_OK)
+        return e;
+    e = transcode_text(bytes, charset, &file->room, &file->text, &cause);
+    return e == ERR_OK ? e : errmsg_set(problem, e, "%.300s; " TRANSCODE_ADVICE, cause.text);
 }
 
-enum err source_file_open(struct source_file *file, struct slice bytes, const char *path,
-                          struct errmsg *problem)
+enum err source_file_open(struct source_file *file, struct slice bytes, const char *charset,
+                          const char *path, struct errmsg *problem)
 {
     *file = (struct source_file){.bytes = bytes};
-    buf_init(&file->room, UTF8_GROWTH_MAX * bytes.length);
-    if (charset_trim(bytes).length < 2)
+    buf_init(&file->room, TRANSCODE_GROWTH_MAX * bytes.length);
+    if (text_trim(bytes).length < 2)
         return errmsg_set(problem, ERR_INVALID, "the file is empty");
     if (format_collection.recognizes(file))
-        return ERR_OK;
-    enum err e = file_type_require_text(bytes, path, FIREFOX_QUERY, problem);
+        return charset == NULL ? ERR_OK
+                               : errmsg_set(problem, ERR_INVALID,
+                                            "a binary eMule collection is always UTF-8; do not "
+                                            "name a character set");
+    enum err e = file_type_require_text(bytes, charset != NULL ? charset : TRANSCODE_UTF8, path,
+                                        FIREFOX_QUERY, problem);
     if (e == ERR_OK)
-        e = decode_text(file, problem);
-    return e == ERR_OK && looks_like_json(charset_trim(file->text)) ? parse_json(file, problem) : e;
+        e = decode_text(file, charset, problem);
+    return e == ERR_OK && looks_like_json(text_trim(file->text)) ? parse_json(file, problem) : e;
 }
 
 void source_file_close(struct source_file *file)

@@ -8,17 +8,19 @@
 
 // A file to import, as raw bytes, as decoded text and as parsed JSON.
 struct source_file {
-    struct slice bytes;         // the raw content; not owned
-    struct slice text;          // in UTF-8, without a byte-order mark; empty for a binary format
-    json_t *json;               // owned; NULL unless the text is JSON. JSON Lines become an array
-    struct buf room;            // holds `text` if it had to be converted
-    enum charset_guess charset; // for the importer's warnings
+    struct slice bytes; // the raw content; not owned
+    struct slice text;  // in UTF-8, without a byte-order mark; empty for a binary format
+    json_t *json;       // owned; NULL unless the text is JSON. JSON Lines become an array
+    struct buf room;    // holds `text` if it had to be converted
 };
 
-// Decodes `bytes` to UTF-8 text, and parses the text if it is JSON. `path` is used only in error
-// messages. Call source_file_close afterwards, even after an error.
+// Decodes `bytes` to UTF-8 text, and parses the text if it is JSON. The character set is that of a
+// byte-order mark, or `charset` if the user has named one and it is not NULL, or the one that HTML
+// declares, or UTF-8. `path` is used only in error messages. Call source_file_close afterwards,
+// even after an error.
 WARN_UNUSED enum err source_file_open(struct source_file *file, struct slice bytes,
-                                      const char *path, struct errmsg *problem);
+                                      const char *charset, const char *path,
+                                      struct errmsg *problem);
 void source_file_close(struct source_file *file);
 
 // Returns ERR_TOO_LARGE unless the process can allocate `bytes` more. Allocation failures abort the

@@ -5,7 +5,6 @@
 #include "app/annotations/files/note_format.h"
 #include "app/annotations/safe_text.h"
 
-#include "base/charset.h"
 #include "base/csv.h"
 #include "base/text.h"
 #include "base/utc_time.h"
@@ -59,7 +58,7 @@ static bool open_table(struct table *table, struct slice text)
     buf_init(&table->header, 2 * CSV_ROW_BYTES_MAX);
     table->column_count = csv->cell_count;
     for (size_t i = 0; i < csv->cell_count; i++)
-        buf_append_counted(&table->header, charset_trim(csv->cells[i]));
+        buf_append_counted(&table->header, text_trim(csv->cells[i]));
     struct cursor in = cursor_of(buf_slice(&table->header));
     for (size_t i = 0; i < csv->cell_count; i++) {
         table->names[i] = cursor_counted(&in);
@@ -94,7 +93,7 @@ static bool table_recognizes(const struct source_file *file)
 static bool is_empty_from(const struct csv *csv, size_t first)
 {
     for (size_t i = first; i < csv->cell_count; i++)
-        if (charset_trim(csv->cells[i]).length > 0)
+        if (text_trim(csv->cells[i]).length > 0)
             return false;
     return true;
 }
@@ -114,7 +113,7 @@ static void read_cell(const struct table *table, size_t column, struct importer 
     struct slice name = table->names[column];
     struct slice cell = table->csv.cells[column];
     if (!table->is_own_export || table->roles[column] != FIELD_TEXT)
-        cell = charset_trim(cell);
+        cell = text_trim(cell);
     // In a Hypothesis export (recognized by its quotation column), the "group" column decides who
     // may read the note. In other tables that column is only a category.
     if (table->has_quotes && csv_is_named(name, "group"))
@@ -159,7 +158,7 @@ static enum date_order detect_date_order(struct slice text)
         for (size_t i = 0; i < table.column_count && i < table.csv.cell_count; i++) {
             struct loose_date date;
             if ((table.roles[i] == FIELD_CREATED || table.roles[i] == FIELD_MODIFIED) &&
-                loose_date_read(charset_trim(table.csv.cells[i]), DATE_ORDER_UNKNOWN, &date) > 0)
+                loose_date_read(text_trim(table.csv.cells[i]), DATE_ORDER_UNKNOWN, &date) > 0)
                 seen[date.shown] = true;
         }
     close_table(&table);
@@ -175,7 +174,7 @@ static void report_rows_above_header(const struct table *table, struct slice tex
     csv_init(&csv, text, (char)table->csv.separator);
     while (csv_next(&csv) && csv.row_line < table->csv.row_line)
         if (!is_empty_from(&csv, 0))
-            importer_count_unused(importer, slice_of_text("(rows above the header)"));
+            importer_count_metadata(importer, slice_of_text("(rows above the header)"));
     csv_release(&csv);
 }
 

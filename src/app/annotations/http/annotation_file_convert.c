@@ -8,6 +8,8 @@
 #include "app/annotations/http/annotation_files.h"
 #include "app/annotations/http/annotation_scan.h"
 #include "base/check.h"
+#include "base/percent.h"
+#include "base/text.h"
 #include "front/http/server/worker.h"
 #include "json/members.h"
 
@@ -15,6 +17,7 @@
 
 enum {
     ITEMS_MAX = 20000,
+    CHARSET_BYTES = 64,
     REPORT_LINES_MAX = 100, // limit on each list in the response's import report
     RESPONSE_BYTES_MAX = 32 << 20,
 };
@@ -25,6 +28,7 @@ struct convert_work {
     struct job job;
     struct exchange *exchange; // never accessed by the worker thread
     struct buf file;
+    char charset[CHARSET_BYTES]; // empty unless the request names one
     struct import_plan plan;
     enum err error;
     struct errmsg problem;
@@ -59,9 +63,10 @@ static void write_response(struct convert_work *work)
     struct buf *out = &work->response;
     buf_append_slice(out, slice_of_text("{\"status\":\"success\",\"report\":"));
     members_write(out,
-                  json_pack("{so,so,so,sO}", "left_out", list_json(report->left_out), "private",
+                  json_pack("{so,so,so,sO,so}", "left_out", list_json(report->left_out), "private",
                             list_json(report->private_notes), "warnings",
-                            list_json(report->warnings), "unused_fields", report->unused_fields));
+                            list_json(report->warnings), "unused_fields", report->unused_fields,
+                            "losses", import_losses_json(&report->losses)));
     buf_append_slice(out, slice_of_text(",\"items\":["));
     for (size_t i = 0; i < work->plan.count && !out->overflown; i++) {
         struct annotation annotation;
@@ -98,7 +103,9 @@ static void convert(struct job *job)
 {
     struct convert_work *work = LIST_ITEM(job, struct convert_work, job);
     struct source_file file;
-    work->error = source_file_open(&file, buf_slice(&work->file), "FILE", &work->problem);
+    work->error =
+        source_file_open(&file, buf_slice(&work->file),
+                         work->charset[0] != '\0' ? work->charset : NULL, "FILE", &work->problem);
     if (work->error == ERR_OK)
         work->error = convert_file(work, &file);
     source_file_close(&file);
@@ -153,8 +160,10 @@ static bool is_given(struct exchange *exchange, const char *name, const char *va
     return slice_equal(exchange_argument(exchange, name), slice_of_text(value));
 }
 
-static bool take_options(struct exchange *exchange, struct import_plan *plan)
+static bool take_options(struct exchange *exchange, struct convert_work *work)
 {
+    struct import_plan *plan = &work->plan;
+    size_t length = 0;
     plan->with_private = is_given(exchange, "private", "true");
     plan->date_order = is_given(exchange, "dates", "day-first")     ? DATE_DAY_FIRST
                        : is_given(exchange, "dates", "month-first") ? DATE_MONTH_FIRST
@@ -168,18 +177,23 @@ static bool take_options(struct exchange *exchange, struct import_plan *plan)
     else if (!plan->with_private && !is_given(exchange, "private", "false") &&
              exchange_argument(exchange, "private").bytes != NULL)
         exchange_fail(exchange, 400, "invalid", "the argument \"private\" must be true or false");
+    else if (percent_decode(exchange_argument(exchange, "charset"), (uint8_t *)work->charset,
+                            sizeof work->charset - 1, &length) != ERR_OK ||
+             !text_is_clean(slice_of(work->charset, length), "", NULL, NULL))
+        exchange_fail(exchange, 400, "invalid",
+                      "the argument \"charset\" must name a character set, such as windows-1252");
     return !exchange_is_answered(exchange);
 }
 
 void handle_annotation_file_convert(struct exchange *exchange)
 {
-    static const char *const names[] = {"channel", "dates", "private"};
+    static const char *const names[] = {"channel", "dates", "private", "charset"};
     static const uint8_t no_number[ANNOTATION_NUMBER_BYTES];
     struct clock clock = exchange->front->clock;
     struct annotation_target target = {0};
     struct signing_key author;
     bool has_family = false;
-    if (!annotation_arguments_only(exchange, names, 3) ||
+    if (!annotation_arguments_only(exchange, names, 4) ||
         !annotation_take_channel(exchange, &target) || !annotation_author(exchange, &author) ||
         !annotation_family(exchange, &target.family, &has_family))
         return;
@@ -195,7 +209,7 @@ void handle_annotation_file_convert(struct exchange *exchange)
     buf_init(&work->response, RESPONSE_BYTES_MAX);
     exchange->work = work;
     exchange->end_work = end_convert_work;
-    if (!take_options(exchange, &work->plan))
+    if (!take_options(exchange, work))
         return;
     work->scan.visit = add_stored;
     work->scan.end = submit;

@@ -27,6 +27,7 @@ enum fate { FATE_FOREIGN, FATE_UNPROVEN, FATE_NEW, FATE_NEWER, FATE_UNCHANGED, F
 struct item {
     enum fate fate;
     bool differs;        // it is not newer than the stored version, but has other content
+    bool is_present;     // it is foreign, and a dry run has found it or a newer version
     struct stamp stored; // the version that a newer one replaces
 };
 
@@ -116,7 +117,8 @@ static json_t *list_skipped(const struct work *work)
     json_t *skipped = json_array();
     for (size_t i = 0; i < work->import.items.count; i++) {
         const struct item *item = &work->items[i];
-        const char *reason = item->fate == FATE_FOREIGN    ? "foreign"
+        const char *reason = item->is_present              ? NULL
+                             : item->fate == FATE_FOREIGN  ? "foreign"
                              : item->fate == FATE_UNPROVEN ? "unproven"
                              : item->differs               ? "not_newer"
                                                            : NULL;
@@ -216,11 +218,15 @@ static void respond_stored(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
         return;
     }
+    bool is_news = reply->error == ERR_NOT_FOUND ||
+                   annotation_decode(&work->annotation.id, reply->value, &stored) != ERR_OK ||
+                   annotation_import_is_news(&work->annotation, &stored);
     item->stored = reply->stamp;
-    if (reply->error == ERR_NOT_FOUND)
+    if (item->fate == FATE_FOREIGN)
+        item->is_present = !is_news;
+    else if (reply->error == ERR_NOT_FOUND)
         item->fate = FATE_NEW;
-    else if (annotation_decode(&work->annotation.id, reply->value, &stored) != ERR_OK ||
-             annotation_import_is_news(&work->annotation, &stored))
+    else if (is_news)
         item->fate = FATE_NEWER;
     else
         item->fate = FATE_UNCHANGED;
@@ -236,12 +242,18 @@ static bool is_left_out(const struct item *item)
     return item->fate == FATE_FOREIGN || item->fate == FATE_UNPROVEN;
 }
 
+// A dry run also looks up foreign items, to tell whether leaving them out loses anything.
+static bool is_compared(const struct work *work, const struct item *item)
+{
+    return !is_left_out(item) || (work->is_dry_run && item->fate == FATE_FOREIGN);
+}
+
 // One in each turn, and those of others at once.
 static void compare(struct exchange *exchange)
 {
     struct work *work = exchange->work;
     struct buf key;
-    while (work->at < work->import.items.count && is_left_out(&work->items[work->at]))
+    while (work->at < work->import.items.count && !is_compared(work, &work->items[work->at]))
         work->at++;
     if (work->at == work->import.items.count) {
         work->at = 0;
@@ -290,10 +302,10 @@ static void read_some(struct exchange *exchange)
     }
     if (work->at < work->import.items.count)
         exchange_later(exchange, read_some);
-    else if (work->counts[FATE_FOREIGN] + work->counts[FATE_UNPROVEN] == work->import.items.count)
-        answer(exchange);
     else if (work->is_dry_run)
         begin_comparing(exchange);
+    else if (work->counts[FATE_FOREIGN] + work->counts[FATE_UNPROVEN] == work->import.items.count)
+        answer(exchange);
     else
         annotation_family_make(exchange, begin_comparing);
 }

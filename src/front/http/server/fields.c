@@ -1,6 +1,6 @@
 #include "front/http/server/fields.h"
 
-#include "base/charset.h"
+#include "base/transcode.h"
 
 // The parser recurses once for each level, and takes memory and time for each value, so both are
 // bounded before it starts. What is inside strings does not count; a body that is malformed is
@@ -55,6 +55,14 @@ static enum err parse(struct slice body, json_t **out, struct errmsg *problem)
     return ERR_OK;
 }
 
+// JSON begins with an ASCII character, so the position of a zero byte identifies UTF-16 (RFC 4627).
+static const char *charset_of_json(struct slice body)
+{
+    if (body.length < 2 || (body.bytes[0] == 0) == (body.bytes[1] == 0))
+        return TRANSCODE_UTF8;
+    return body.bytes[0] == 0 ? "UTF-16BE" : "UTF-16LE";
+}
+
 enum err fields_parse(struct slice body, json_t **out, struct errmsg *problem)
 {
     struct buf room;
@@ -62,11 +70,12 @@ enum err fields_parse(struct slice body, json_t **out, struct errmsg *problem)
     struct errmsg reason;
     buf_init(&room, 2 * body.length);
     *out = NULL;
-    enum err error = charset_read(body, &room, &text, &reason);
+    enum err error = transcode_text(body, charset_of_json(body), &room, &text, &reason);
     if (error == ERR_OK)
         error = parse(text, out, problem);
     else
-        error = errmsg_set(problem, ERR_INVALID, "the body cannot be read: %.200s", reason.text);
+        error = errmsg_set(problem, ERR_INVALID, "the body cannot be read: %.200s; use UTF-8",
+                           reason.text);
     buf_release(&room);
     return error;
 }

@@ -6,7 +6,7 @@
 //     Unicode, and nesting deeper than FIELDS_DEPTH_MAX or more than FIELDS_VALUES_MAX values
 //     (found before anything is parsed).
 //  3. A string may hold NUL characters.
-//  4. A byte-order mark, and UTF-16, are read as meant (base/charset.h).
+//  4. A byte-order mark, and UTF-16, are read as meant (base/transcode.h).
 #ifndef BRUSIO_FRONT_HTTP_SERVER_FIELDS_H
 #define BRUSIO_FRONT_HTTP_SERVER_FIELDS_H
 

@@ -1,7 +1,7 @@
 // Imports a file into a channel. The node converts other programs' formats, and the page uploads the resulting
-// notes in batches.
+// notes in batches. If data would be lost, it uploads nothing until the user accepts that.
 import { request, withQuery } from "../base/api.js";
-import { Form, fieldOf, Select } from "../base/components.js";
+import { ActionButton, Form, fieldOf, Select } from "../base/components.js";
 import { count } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
@@ -12,11 +12,30 @@ const BATCH_BYTES_MAX = 900 * 1024;
 const FILE_BYTES_MAX = 8 << 20;
 const CHANNEL_URN = "urn:brusio:channel:";
 const DATE_ORDERS = { "": "Detect from the file", "day-first": "Day first", "month-first": "Month first" };
+const CHARSETS = {
+    "": "UTF-8, or as the file declares",
+    "utf-8": "UTF-8",
+    "windows-1252": "Western European (Windows-1252)",
+    macintosh: "Western European (Mac)",
+    "windows-1250": "Central European (Windows-1250)",
+    "windows-1251": "Cyrillic (Windows-1251)",
+    "windows-1253": "Greek (Windows-1253)",
+    "windows-1254": "Turkish (Windows-1254)",
+    "windows-1255": "Hebrew (Windows-1255)",
+    "windows-1256": "Arabic (Windows-1256)",
+    "windows-1257": "Baltic (Windows-1257)",
+    cp932: "Japanese (Shift JIS)",
+    cp949: "Korean",
+    gb18030: "Simplified Chinese (GB 18030)",
+    big5: "Traditional Chinese (Big5)",
+    "utf-16le": "UTF-16 without a byte-order mark",
+};
 
 /**
  * @typedef {Record<"created" | "replaced" | "unchanged" | "foreign" | "unproven", number>} Totals
  * @typedef {{count: number, first: string[]}} Lines
- * @typedef {{left_out: Lines, private: Lines, warnings: Lines, unused_fields: Record<string, number>}} Report
+ * @typedef {{count: number, message: string}} Loss
+ * @typedef {{left_out: Lines, private: Lines, warnings: Lines, unused_fields: Record<string, number>, losses: Loss[]}} Report
  */
 
 /**
@@ -28,7 +47,7 @@ const DATE_ORDERS = { "": "Detect from the file", "day-first": "Day first", "mon
 async function exportedItems(file, channel) {
     try {
         /** @type {AnnotationDocument} */
-        const document = JSON.parse(await file.text());
+        const document = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(await file.arrayBuffer()));
         return document.id === CHANNEL_URN + channel ? itemsOf(document) : undefined;
     } catch {
         return undefined; // The node recognizes the other formats, and explains syntax errors.
@@ -47,7 +66,9 @@ async function convert(file, options) {
         return await (await request("POST", withQuery("/v1/annotation-files", options), { body: file })).json();
     } catch (error) {
         throw new Error(
-            error.message.replace(/: pass --dates.*/, ". Choose the order of day and month under Options."),
+            error.message
+                .replace(/: pass --dates.*/, ". Choose the order of day and month under Options.")
+                .replace(/, as in --charset.*/, " under Options."),
         );
     }
 }
@@ -94,6 +115,27 @@ async function upload(channel, items, onProgress) {
     return totals;
 }
 
+/**
+ * Asks the node which items of a Brusio export it would skip, although the channel does not have them.
+ * @param {string} channel
+ * @param {object[]} items
+ * @returns {Promise<Loss[]>}
+ */
+async function lossesOfExport(channel, items) {
+    const losses = {
+        foreign: { count: 0, message: "a note by another author cannot be restored" },
+        unproven: { count: 0, message: "a note has an invalid signature" },
+    };
+    for (const batch of batchesOf(items)) {
+        const path = withQuery("/v1/annotations/import", { channel, dry_run: "true" });
+        /** @type {{skipped?: {reason: string}[]}} */
+        const reply = await (await request("POST", path, { json: collectionOf("urn:brusio:import", batch) })).json();
+        for (const { reason } of reply.skipped ?? [])
+            if (reason === "foreign" || reason === "unproven") losses[reason].count++;
+    }
+    return Object.values(losses).filter((loss) => loss.count > 0);
+}
+
 /** @param {{lines?: Lines, noun: string, rest?: string}} props */
 function Details({ lines, noun, rest = "" }) {
     if (!lines?.count) return null;
@@ -118,21 +160,43 @@ function Summary({ channel, totals, report }) {
     </div>`;
 }
 
+/** @typedef {{losses: Loss[], report?: Report, accept: () => Promise<void>}} Refusal */
+
+/** @param {Refusal} props */
+function Losses({ losses, report, accept }) {
+    return html`<div class="card" role="alert">
+        <p class="warning">Nothing was imported, because data would be lost. Correct the file, or accept these losses.</p>
+        <ul>${losses.map((loss) => html`<li class="sentence">${loss.message}${loss.count > 1 && ` (${loss.count} in all)`}</li>`)}</ul>
+        <${Details} lines=${report?.left_out} noun="item" rest="cannot be imported" />
+        <${Details} lines=${report?.warnings} noun="warning" />
+        <p><${ActionButton} action=${accept}>Accept the losses<//></p>
+    </div>`;
+}
+
 /** @param {{channel: string}} props */
 export function Import({ channel: initial }) {
     const [progress, setProgress] = useState(/** @type {number | null} */ (null));
     const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
+    const [refusal, setRefusal] = useState(/** @type {Refusal | null} */ (null));
     /** @param {FormData} data */
     const submit = async (data) => {
         const file = /** @type {File} */ (data.get("file"));
-        const channel = fieldOf(data, "channel");
+        const [channel, dates, charset] = ["channel", "dates", "charset"].map((name) => fieldOf(data, name));
         setOutcome(null);
+        setRefusal(null);
         setProgress(0);
         try {
-            const exported = await exportedItems(file, channel);
-            const options = { channel, dates: fieldOf(data, "dates"), private: fieldOf(data, "private") };
+            const exported = charset === "" ? await exportedItems(file, channel) : undefined;
+            const options = { channel, dates, charset, private: fieldOf(data, "private") };
             const { items, report } = exported ? { items: exported, report: undefined } : await convert(file, options);
-            setOutcome({ channel, report, totals: await upload(channel, items, setProgress) });
+            const accept = async () => {
+                const totals = await upload(channel, items, setProgress).finally(() => setProgress(null));
+                setRefusal(null);
+                setOutcome({ channel, report, totals });
+            };
+            const losses = report?.losses ?? (await lossesOfExport(channel, items));
+            if (losses.length > 0) setRefusal({ losses, report, accept });
+            else await accept();
         } finally {
             setProgress(null);
         }
@@ -144,10 +208,12 @@ export function Import({ channel: initial }) {
             <${ChannelField} channel=${initial} />
             <details><summary>Options</summary>
                 <${Select} label="Dates such as 01/02/2026" name="dates" options=${DATE_ORDERS} />
+                <${Select} label="Character set" name="charset" options=${CHARSETS} />
                 <label><input type="checkbox" name="private" value="true" /> Also publish private items to all readers of the channel</label>
             </details>
             <p><button class="primary">Import</button></p>
             ${progress !== null && html`<progress value=${progress} aria-label="Import progress" />`}
         <//>
+        ${refusal && html`<${Losses} ...${refusal} />`}
         ${outcome && html`<${Summary} ...${outcome} />`}`;
 }

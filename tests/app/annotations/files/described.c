@@ -51,6 +51,7 @@ static enum err describe(void *context, const struct source_note *note, struct e
     if (note->fault != NULL)
         buf_append_format(out, " fault=<%s>", note->fault);
     for (struct cursor in = cursor_of(buf_slice(&note->warnings)); cursor_left(&in) > 0;) {
+        (void)cursor_u8(&in); // the kind of loss
         struct slice warning = cursor_counted(&in);
         buf_append_format(out, " warning=<%.*s>", (int)warning.length, (const char *)warning.bytes);
     }
@@ -67,11 +68,10 @@ void expect_notes_in_bytes(const struct note_format *format, struct slice file,
     struct errmsg problem;
     setenv("TZ", "UTC", 1);
     buf_init(&description, DESCRIPTION_BYTES_MAX);
-    if (source_file_open(&seen, file, "input", &problem) != ERR_OK)
+    if (source_file_open(&seen, file, NULL, "input", &problem) != ERR_OK)
         fail_msg("%s", problem.text);
     assert_ptr_equal(note_format_of(&seen), format);
     importer_init(&importer, describe, &description);
-    importer.charset = seen.charset;
     format->read(&seen, &importer);
     assert_int_equal(importer.error, ERR_OK);
     if (importer.elsewhere.length > 0)

@@ -15,7 +15,7 @@ void imported_init(struct import_plan *plan)
 enum err imported_try(struct import_plan *plan, struct slice file, struct errmsg *problem)
 {
     struct source_file opened;
-    enum err e = source_file_open(&opened, file, "input", problem);
+    enum err e = source_file_open(&opened, file, NULL, "input", problem);
     if (e == ERR_OK && note_format_of(&opened) == NULL)
         e = errmsg_set(problem, ERR_INVALID, "unknown format");
     if (e == ERR_OK)

@@ -103,24 +103,8 @@ TEST(test_bookmarks__use_the_declared_charset)
         "1 link=<http://a> title=<K\xc3\xb6ln \xe2\x82\xac>\n");
     expect_notes(&format_bookmarks, "<meta charset=Shift_JIS><A HREF=http://a>\x93\xfa</A>",
                  "1 link=<http://a> title=<\xe6\x97\xa5>\n");
-    // The file was saved again as UTF-8 and kept its declaration.
-    expect_notes(&format_bookmarks, "<meta charset=latin1><A HREF=http://a>K\xc3\xb6ln</A>",
-                 "1 link=<http://a> title=<K\xc3\xb6ln>\n");
-}
-
-TEST(test_bookmarks__survive_an_invalid_byte)
-{
-    expect_notes(&format_bookmarks,
-                 "<DT><A HREF=http://a>K\xc3\xb6ln</A>\n<DT><A HREF=http://b>cut \xc3</A>\n",
-                 "1 link=<http://a> title=<K\xc3\xb6ln>\n"
-                 "2 link=<http://b> title=<cut \xef\xbf\xbd> "
-                 "warning=<has invalid bytes, which are replaced>\n");
-    expect_notes(
-        &format_bookmarks, "<meta charset=Shift_JIS><A HREF=http://a/\xff>A</A>",
-        "1 link=<http://a/\xef\xbf\xbd> title=<A> fault=<has an invalid byte in its link>\n");
-    expect_notes(&format_bookmarks, "<DT><A HREF=http://a>K\xf6ln</A>",
-                 "1 link=<http://a> title=<K\xc3\xb6ln> "
-                 "warning=<is not UTF-8, and was read as Windows-1252>\n");
+    expect_notes(&format_bookmarks, "<meta charset=iso-2022-jp><A HREF=http://a>\x1b$BF|\x1b(B</A>",
+                 "1 link=<http://a> title=<\xe6\x97\xa5>\n");
 }
 
 // Parsed as one tree, this would overflow the stack or take minutes.

@@ -85,6 +85,12 @@ TEST(test_import_plan__refuses_files_that_it_would_misread)
     expect_refusal(slice_of_text("http://a ; Secret ; private\n"), "unknown format");
     expect_refusal(slice_of_text("http://a,Secret,private\n"), "unknown format");
     expect_refusal(slice_of_text("<meta charset=klingon><a href=http://a>\xf6</a>"), "klingon");
+    expect_refusal(slice_of_text("<a href=http://a>A</a>\n<a href=http://b>K\xf6ln</a>"),
+                   "line 2 is not valid UTF-8; "
+                   "name the character set");
+    expect_refusal(slice_of_text("<meta charset=Shift_JIS><a href=http://a/\xff>A</a>"), "line 1");
+    expect_refusal(slice_of_text("<meta charset=latin1><a href=http://a>K\xc3\xb6ln</a>"),
+                   "--charset utf-8");
     expect_refusal(slice_of("PK\3\4\24\0\0\0", 8), "unzip");
     expect_refusal(slice_of("SQLite format 3", 16), "moz_bookmarks");
 }
