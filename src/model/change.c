@@ -5,6 +5,7 @@
 // An encoded change starts with the wire number of REQUEST_CHANGE.
 enum { FIRST_BYTE = 4 };
 
+#define CHANGE_DATABASE_BIT 0x10u // in the byte of the strategy: a database number follows
 #define CHANGE_OPTIONS_BIT 0x20u // in the byte of the strategy: options follow
 #define PRIMARIES_BIT 0x40u // beside the strategy of a change: it says what the primaries are to be
 #define CHANGE_ONE_PRIMARY_BIT 0x80u // and that there is to be one
@@ -12,6 +13,15 @@ enum { FIRST_BYTE = 4 };
 static bool is_of_permit(const struct change *change)
 {
     return change->kind == CHANGE_PERMIT_MAKE || change->kind == CHANGE_PERMIT_REVOKE;
+}
+
+static bool has_valid_database(const struct change *change)
+{
+    if (!change->database.is_set)
+        return change->kind != CHANGE_DATABASE;
+    bool takes_number = change->kind == CHANGE_DATABASE || change->kind == CHANGE_KEYSPACE_CREATE ||
+                        (change->kind == CHANGE_OPTIMISTIC_CREATE && !change->optimistic.is_family);
+    return takes_number && change->database.value <= DATABASE_NUMBER_MAX;
 }
 
 enum err change_check(const struct change *change)
@@ -45,7 +55,12 @@ enum err change_check(const struct change *change)
         return ERR_INVALID;
     if (is_of_permit(change) && !permit_is_valid(&change->permit))
         return ERR_INVALID;
-    return ERR_OK;
+    return has_valid_database(change) ? ERR_OK : ERR_INVALID;
+}
+
+enum level change_level(const struct change *change)
+{
+    return change->database.is_set ? LEVEL_0_8 : LEVEL_OLDEST;
 }
 
 void change_encode(struct buf *out, const struct change *change)
@@ -60,7 +75,10 @@ void change_encode(struct buf *out, const struct change *change)
                              ? PRIMARIES_BIT | CHANGE_ONE_PRIMARY_BIT
                              : PRIMARIES_BIT;
     unsigned options = change->sets_options != 0 ? CHANGE_OPTIONS_BIT : 0;
-    buf_append_u8(out, (uint8_t)(change->strategy | primaries | options));
+    unsigned database = change->database.is_set ? CHANGE_DATABASE_BIT : 0;
+    buf_append_u8(out, (uint8_t)(change->strategy | primaries | options | database));
+    if (database != 0)
+        buf_append_varint(out, change->database.value);
     if (options != 0) {
         buf_append_varint(out, change->sets_options);
         keyspace_options_encode(out, &change->options);
@@ -90,12 +108,15 @@ static void decode_strategy(struct cursor *in, struct change *out)
     unsigned strategy = cursor_u8(in);
     out->sets_primaries = (strategy & PRIMARIES_BIT) != 0;
     out->primaries = (strategy & CHANGE_ONE_PRIMARY_BIT) != 0 ? PRIMARIES_ONE : PRIMARIES_SPREAD;
+    out->database.is_set = (strategy & CHANGE_DATABASE_BIT) != 0;
+    if (out->database.is_set)
+        out->database.value = (uint32_t)cursor_varint_max(in, DATABASE_NUMBER_MAX);
     if ((strategy & CHANGE_OPTIONS_BIT) != 0) {
         out->sets_options = (unsigned)cursor_varint_max(in, SETS_ALL_OPTIONS);
         in->failed |= out->sets_options == 0;
         keyspace_options_decode(in, &out->options);
     }
-    strategy &= ~(PRIMARIES_BIT | CHANGE_ONE_PRIMARY_BIT | CHANGE_OPTIONS_BIT);
+    strategy &= ~(PRIMARIES_BIT | CHANGE_ONE_PRIMARY_BIT | CHANGE_OPTIONS_BIT | CHANGE_DATABASE_BIT);
     in->failed |=
         strategy >= STRATEGY_COUNT || (out->primaries == PRIMARIES_ONE && !out->sets_primaries);
     out->strategy = in->failed ? STRATEGY_FULL : (enum strategy)strategy;

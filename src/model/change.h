@@ -2,6 +2,7 @@
 #ifndef BRUSIO_MODEL_CHANGE_H
 #define BRUSIO_MODEL_CHANGE_H
 
+#include "base/level.h"
 #include "model/lineage.h"
 #include "model/optimistic_keyspace.h"
 #include "model/permit.h"
@@ -25,8 +26,9 @@ enum change_kind {
     CHANGE_KEYSPACE_OPTIONS,  // keyspace, options, and min_in_sync unless it is 0
     CHANGE_REGROUP,           // keyspace: merges its scattered slots into few shards
     CHANGE_HANDOVER,          // keyspace, node: makes that node the only primary
-    CHANGE_RESUME,  // keyspace, epoch: starts a new decision log in place of the one of that epoch
-    CHANGE_LINEAGE, // lineage: begins a restore, or finishes it if its epoch is not 0
+    CHANGE_RESUME,   // keyspace, epoch: starts a new decision log in place of the one of that epoch
+    CHANGE_LINEAGE,  // lineage: begins a restore, or finishes it if its epoch is not 0
+    CHANGE_DATABASE, // keyspace, of either kind, and database
     CHANGE_KIND_COUNT
 };
 
@@ -48,10 +50,11 @@ struct change {
     enum primaries primaries;
     unsigned sets_options; // bits of enum keyspace_option; the other options keep their values
     struct keyspace_options options;
-    uint32_t lease_ms;         // LEASE_MS_LEAST to LEASE_MS_MOST
-    uint32_t time_limit_ms;    // TIME_LIMIT_MS_LEAST to TIME_LIMIT_MS_MOST
-    uint64_t epoch;            // at most RAISED_EPOCH_MAX
-    uint32_t next_keyspace_id; // at most RAISED_KEYSPACE_ID_MAX
+    struct database_number database; // optional when a keyspace is created
+    uint32_t lease_ms;               // LEASE_MS_LEAST to LEASE_MS_MOST
+    uint32_t time_limit_ms;          // TIME_LIMIT_MS_LEAST to TIME_LIMIT_MS_MOST
+    uint64_t epoch;                  // at most RAISED_EPOCH_MAX
+    uint32_t next_keyspace_id;       // at most RAISED_KEYSPACE_ID_MAX
     struct optimistic_keyspace optimistic;
     struct permit permit;
     struct lineage lineage;
@@ -59,6 +62,9 @@ struct change {
 
 // Returns ERR_INVALID if a field is outside its documented range.
 WARN_UNUSED enum err change_check(const struct change *change);
+
+// Returns the lowest cluster version whose members all understand the change.
+enum level change_level(const struct change *change);
 
 void change_encode(struct buf *out, const struct change *change);
 // Decodes and checks a change. Safe on any bytes.

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "base/hash.h"
+#include "model/database.h"
 #include "model/stamp.h"
 
 #include <stdlib.h>
@@ -91,6 +92,13 @@ const struct optimistic_keyspace *cluster_map_optimistic_named(const struct clus
         if (slice_equal(slice_of_text(map->optimistic[i].name), name))
             return &map->optimistic[i];
     return NULL;
+}
+
+const char *cluster_map_keyspace_name(const struct cluster_map *map, uint32_t id)
+{
+    const struct map_keyspace *strong = cluster_map_keyspace(map, id);
+    const struct optimistic_keyspace *optimistic = cluster_map_optimistic(map, id);
+    return strong != NULL ? strong->keyspace.name : optimistic != NULL ? optimistic->name : NULL;
 }
 
 const struct permit *cluster_map_permit_named(const struct cluster_map *map, struct slice name)
@@ -385,5 +393,5 @@ enum err cluster_map_check(const struct cluster_map *map)
         valid = optimistic_fits(map, i, members);
     for (unsigned i = 0; valid && i < map->permit_count; i++)
         valid = permit_fits(map, i);
-    return valid ? ERR_OK : ERR_INVALID;
+    return valid && database_numbers_are_unique(map) ? ERR_OK : ERR_INVALID;
 }

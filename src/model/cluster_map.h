@@ -19,6 +19,7 @@
 // 10. Stand-ins are targets, and replaced nodes are members that are not.
 // 11. Replicas that are set aside are members, neither in sync nor joining, and there is no
 //     primary.
+// 12. Database numbers are unique, over both kinds of keyspaces.
 #ifndef BRUSIO_MODEL_CLUSTER_MAP_H
 #define BRUSIO_MODEL_CLUSTER_MAP_H
 
@@ -173,6 +174,9 @@ const struct optimistic_keyspace *cluster_map_optimistic(const struct cluster_ma
                                                          uint32_t id);
 const struct optimistic_keyspace *cluster_map_optimistic_named(const struct cluster_map *map,
                                                                struct slice name);
+
+// Returns the name of the keyspace of either kind, or NULL if there is none. Borrowed from the map.
+const char *cluster_map_keyspace_name(const struct cluster_map *map, uint32_t id);
 
 const struct permit *cluster_map_permit_named(const struct cluster_map *map, struct slice name);
 

@@ -3,6 +3,7 @@
 #include "model/cluster_map.h"
 
 #include "base/check.h"
+#include "model/database.h"
 
 // The first format knew neither keys of nodes nor optimistic keyspaces, the second one no levels.
 enum { MAP_FORMAT_FIRST = 1, MAP_FORMAT_KEYS = 2, MAP_FORMAT = 3 };
@@ -88,7 +89,8 @@ enum {
     STORED_LEVEL_RESTARTS = 13, // and the time limit
     STORED_LEVEL_OPTIONS = 14,  // of keyspaces, and shard epochs
     STORED_LEVEL_LINEAGE = 15,
-    STORED_LEVEL_ASIDE = 17
+    STORED_LEVEL_ASIDE = 17,
+    STORED_LEVEL_DATABASES = 19
 };
 
 static void encode_keyspace_extension(struct buf *out, uint32_t level,
@@ -104,6 +106,19 @@ static void encode_keyspace_extension(struct buf *out, uint32_t level,
         if (level >= STORED_LEVEL_ASIDE && keyspace->sets[i].aside != 0)
             buf_append_u8(out, keyspace->sets[i].aside_lag_limit);
     }
+}
+
+static void encode_database(struct buf *out, struct database_number database)
+{
+    buf_append_varint(out, database.is_set ? (uint64_t)database.value + 1 : 0);
+}
+
+static void encode_databases(struct buf *out, const struct cluster_map *map)
+{
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        encode_database(out, map->keyspaces[i].keyspace.database);
+    for (unsigned i = 0; i < map->optimistic_count; i++)
+        encode_database(out, map->optimistic[i].database);
 }
 
 // The map that guests receive keeps an older version (core/guest/guest_view.c).
@@ -139,6 +154,8 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     buf_append_u8(out, map->permit_count);
     for (unsigned i = 0; i < map->permit_count; i++)
         permit_encode(out, &map->permits[i]);
+    if (map->level >= STORED_LEVEL_DATABASES)
+        encode_databases(out, map);
     if (lineage_is_restored(&map->lineage))
         lineage_encode(out, &map->lineage);
 }
@@ -247,6 +264,25 @@ static void decode_keyspace(struct cursor *in, uint32_t level, struct map_keyspa
     in->failed = in->failed || !map_keyspace_sets_are_distinct(out);
 }
 
+static struct database_number decode_database(struct cursor *in)
+{
+    uint64_t stored = cursor_varint_max(in, (uint64_t)DATABASE_NUMBER_MAX + 1);
+    return (struct database_number){.is_set = stored > 0,
+                                    .value = stored > 0 ? (uint32_t)(stored - 1) : 0};
+}
+
+static void decode_databases(struct cursor *in, struct cluster_map *out)
+{
+    if (out->level < STORED_LEVEL_DATABASES) {
+        database_derive_numbers(out);
+        return;
+    }
+    for (unsigned i = 0; i < out->keyspace_count; i++)
+        out->keyspaces[i].keyspace.database = decode_database(in);
+    for (unsigned i = 0; i < out->optimistic_count; i++)
+        out->optimistic[i].database = decode_database(in);
+}
+
 // Gives the format.
 static uint8_t decode_head(struct cursor *in, struct cluster_map *out)
 {
@@ -307,6 +343,7 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
     in.failed |= permits > PERMITS_MAX;
     for (unsigned i = 0; i < permits && !in.failed; i++)
         permit_decode(&in, &out->permits[out->permit_count++]);
+    decode_databases(&in, out);
     if (out->level >= STORED_LEVEL_LINEAGE && cursor_left(&in) > 0)
         lineage_decode(&in, &out->lineage);
     raise_to_oldest_level(out);

@@ -26,9 +26,19 @@ enum strategy { STRATEGY_FULL, STRATEGY_CONSISTENT, STRATEGY_COUNT };
 // is about several keys in one step; that needs every key on every node, which is strategy `full`.
 enum primaries { PRIMARIES_SPREAD, PRIMARIES_ONE, PRIMARIES_COUNT };
 
+#define DATABASE_NUMBER_MAX ((uint32_t)INT32_MAX)
+
+// The number with which Redis clients select a keyspace (model/database.h). The cluster map encodes
+// it apart from the keyspace, because peers and backups of every release read that encoding.
+struct database_number {
+    bool is_set;
+    uint32_t value; // at most DATABASE_NUMBER_MAX
+};
+
 struct keyspace {
     uint32_t id; // unique for ever in this cluster: one made again under an old name is another one
     char name[KEYSPACE_NAME_BYTES_MAX + 1];
+    struct database_number database;
     enum strategy strategy;
     uint8_t replication_factor; // 1 to NODES_MAX; what `consistent` uses, remembered under `full`
     uint8_t min_in_sync;        // writes need this many live replicas; at least 1

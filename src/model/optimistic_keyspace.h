@@ -18,6 +18,7 @@
 struct optimistic_keyspace {
     uint32_t id; // from the same numbers as those of other keyspaces
     char name[KEYSPACE_NAME_BYTES_MAX + 1];
+    struct database_number database;
     bool is_family;         // holds no keys itself, but channels, which come to be by being used
     bool is_signed;         // only operations that their authors signed count
     uint64_t secret;        // keys the digests; random

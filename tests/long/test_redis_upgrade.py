@@ -142,6 +142,30 @@ class RedisUpgrade(cluster.ClusterTest):
         client.execute_command("CLIENT TRACKING ON NOLOOP")
         self.assertTrue(client.set("tracked", 1))
 
+    def databases(self, node: int) -> dict[str, int]:
+        listed = self.nodes.client(node).ask("GET", "/v1/keyspaces").json()["keyspaces"]
+        return {each["name"]: each["database"] for each in listed}
+
+    def test_keyspaces_keep_their_database_numbers(self) -> None:
+        old, new = self.nodes.client(3), self.nodes.client(2)
+        self.expect(old.post("/v1/keyspaces", {"name": "orders"}), 201)
+        self.connect(3, 2).set("name", "db2")
+        self.upgrade(2)
+        self.connect(2, 3).set("name", "db3")
+        self.expect(new.post("/v1/keyspaces", {"name": "carts"}), 201)
+        self.expect_error(new.post("/v1/keyspaces", {"name": "db40", "database": 40}), 503)
+        numbers = {"default": 0, "orders": 1, "db2": 2, "db3": 3, "carts": 1024}
+        self.assertEqual(self.databases(2), numbers)
+        for name, number in numbers.items():
+            self.connect(2, number).set("name", name)
+            self.assertEqual(self.connect(3, number).get("name"), name.encode())
+        self.upgrade(1)
+        self.upgrade(3)
+        cluster.wait_for("the upgrade to end", lambda: "all members run the new release" in self.nodes.log(2))
+        self.expect(new.post("/v1/keyspaces", {"name": "db16"}), 201)
+        self.assertEqual(self.databases(2), {**numbers, "db16": 16})
+        self.assertIsNone(self.connect(2, 16).get("name"))
+
     def primary(self) -> int:
         return int(self.nodes.client(3).replicas("any")[0])
 

@@ -432,3 +432,29 @@ TEST(test_cluster_map__refuses_other_spellings)
     buf_release(&bytes);
     cluster_map_release(&map);
 }
+
+static uint32_t second_database_after_decoding(enum level level)
+{
+    struct cluster_map *maps = memory_zeroed(2, sizeof *maps);
+    struct buf bytes;
+    make_map(&maps[0]);
+    maps[0].level = level;
+    for (unsigned i = 0; i < maps[0].node_count; i++)
+        maps[0].nodes[i].level = level;
+    maps[0].keyspaces[1].keyspace.database = (struct database_number){true, 40};
+    buf_init(&bytes, CLUSTER_MAP_BYTES_MAX);
+    cluster_map_encode(&bytes, &maps[0]);
+    assert_int_equal(cluster_map_decode(buf_slice(&bytes), &maps[1]), ERR_OK);
+    uint32_t number = maps[1].keyspaces[1].keyspace.database.value;
+    buf_release(&bytes);
+    cluster_map_release(&maps[0]);
+    cluster_map_release(&maps[1]);
+    free(maps);
+    return number;
+}
+
+TEST(test_cluster_map__stores_database_numbers_and_derives_those_of_an_older_map)
+{
+    assert_int_equal(second_database_after_decoding(LEVEL_0_8), 40);
+    assert_int_equal(second_database_after_decoding(LEVEL_0_7), 1);
+}

@@ -94,7 +94,7 @@ class RedisDatabases(Feature):
     def use(self, site: Site) -> None:
         for name in ("dropped", "sessions"):
             site.create_keyspace(name)
-        self.numbers = {name: each["id"] for name, each in site.keyspaces().items()}
+        self.numbers = {name: each["database"] for name, each in site.keyspaces().items()}
         site.http().ask("DELETE", "/v1/keyspaces/dropped")
         with site.redis(database=self.numbers["sessions"]) as client:
             client.set("owner", "sessions")
@@ -103,7 +103,7 @@ class RedisDatabases(Feature):
         with site.redis(site.nodes[-1], self.numbers["sessions"]) as client:
             self.test.assertEqual(client.get("owner"), b"sessions")
         with site.redis(database=self.numbers["dropped"]) as client:
-            self.test.assertIsNone(client.get("owner"))
+            self.test.assertRaisesRegex(redis.ResponseError, "out of range", client.get, "owner")
 
 
 class Transactions(Feature):

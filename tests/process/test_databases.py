@@ -1,10 +1,12 @@
-"""The Redis databases 0 to 15, which work without set-up."""
+"""The numbers of Redis databases, of which 0 to 15 work without set-up."""
 
 import os
+import re
 
 import redis  # type: ignore[import]
 
 import cluster
+import daemons
 import ports
 
 
@@ -88,19 +90,76 @@ class DatabasesTest(cluster.ClusterTest):
         self.assertTrue(self.connect(1, 9, self.create_token("shop", "--role", "write", "--prefix", "a")).set("a", 1))
         self.assertRaises(redis.exceptions.NoPermissionError, confined.get, "a")
 
+    def test_a_keyspace_has_one_number_that_is_not_its_id(self) -> None:
+        nodes = self.new_cluster(1, "--redis-port", ports.redis_block())
+        first = self.enterContext(connect(nodes, 1, 1))
+        first.set("job", "waiting")
+        own_id = nodes.client(1).ask("GET", "/v1/keyspaces/db1").json()["keyspace"]["id"]
+        with connect(nodes, 1, own_id) as alias:
+            self.assertRaisesRegex(redis.ResponseError, "out of range", alias.flushdb)
+        nodes.succeed("keyspaces", "create", "db40")
+        self.assertTrue(self.enterContext(connect(nodes, 1, 40)).set("a", 1))
+        self.assertEqual(first.info("databases"),
+                         {"keyspace_of_db0": "default", "keyspace_of_db1": "db1", "keyspace_of_db40": "db40"})
+        self.assertEqual(list(first.info("keyspace")), ["db1", "db40"])
+        self.assertNotIn("keyspace_of_db0", first.info())
+        self.assertRegex(nodes.succeed("keyspaces").output, r"DATABASE .* PRIMARY(.*\n)+db40 +40 +strong +full +1 +1 +1 ")
+
+    def test_a_named_keyspace_takes_a_low_number_only_on_request(self) -> None:
+        nodes = self.new_cluster(1, "--redis-port", ports.redis_block())
+        for name, *options in (("orders",), ("carts", "--mode", "optimistic")):
+            number = int(re.findall(r"SELECT (\d+)", nodes.succeed("keyspaces", "create", name, *options).output)[0])
+            self.assertGreaterEqual(number, 1024)
+            self.assertTrue(self.enterContext(connect(nodes, 1, number)).set("key", name))
+            self.assertEqual(nodes.client(1).get("key", keyspace=name).body, name.encode())
+        before = self.enterContext(connect(nodes, 1, 1024))
+        self.assertEqual(before.get("key"), b"orders")
+        self.assertIn("SELECT 2\n", nodes.succeed("keyspaces", "change", "orders", "--database", "2").output)
+        self.assertEqual(self.enterContext(connect(nodes, 1, 2)).get("key"), b"orders")
+        self.assertRaises(redis.ResponseError, before.set, "key", "lost")
+        client = nodes.client(1)
+        self.expect_error(client.post("/v1/keyspaces", {"name": "other", "database": 2}), 409)
+        self.expect_error(client.post("/v1/keyspaces", {"name": "other", "database": 0}), 400)
+        self.expect_error(client.post("/v1/keyspaces", {"name": "lists", "mode": "optimistic", "family": True,
+                                                        "database": 3}), 400)
+        for arguments in (("carts", "--database", "2"), ("default", "--database", "3"),
+                          ("orders", "--database", "3", "--eviction", "allkeys-lru")):
+            self.assertNotEqual(nodes.command("keyspaces", "change", *arguments).status, 0)
+
+    def test_info_counts_more_databases_than_one_round_of_requests(self) -> None:
+        nodes = daemons.Daemons(1, "--durability", "interval", "--redis-databases", "64", redis_ports=ports.free(1))
+        self.addCleanup(nodes.end)
+        nodes.start()
+        client = self.enterContext(redis.Redis(port=nodes.redis_ports[0], password=nodes.token,
+                                               single_connection_client=True))
+        for number in range(24, 64):
+            client.select(number)
+            client.mset({str(key): 1 for key in range(number)})
+        self.assertRaisesRegex(redis.ResponseError, "out of range", client.select, 64)
+        self.assertEqual({name: each["keys"] for name, each in client.info("keyspace").items()},
+                         {f"db{number}": number for number in range(24, 64)})
+
+    def test_a_token_can_be_scoped_to_an_unused_database(self) -> None:
+        token = self.create_token("cache", "--role", "write", "--keyspace", "db11")
+        self.assertTrue(self.connect(1, 11, token).set("a", 1))
+        self.assertRaises(redis.exceptions.NoPermissionError, self.connect(1, 0, token).get, "a")
+
     def test_a_restore_keeps_the_numbers_and_the_permissions_for_scripts_and_channels(self) -> None:
         source, restored = (self.new_cluster(1, "--redis-port", ports.redis_block()) for _ in range(2))
         self.expect(source.client(1).post("/v1/keyspaces", {"name": "sessions"}), 201)
-        number = source.client(1).ask("GET", "/v1/keyspaces/sessions").json()["keyspace"]["id"]
+        number = source.client(1).ask("GET", "/v1/keyspaces/sessions").json()["keyspace"]["database"]
         token = source.succeed("--json", "tokens", "create", "worker", "--scripts").json()["token"]
         source.succeed("tokens", "create", "shop", "--role", "write", "--prefix", "shop:", "--pubsub", "orders-*")
-        for database in (12, number, 10):
+        source.succeed("keyspaces", "create", "orders", "--database", "40")
+        source.succeed("keyspaces", "create", "carts", "--mode", "optimistic", "--database", "41")
+        for database in (12, number, 10, 40):
             with connect(source, 1, database) as client:
                 client.set("database", database)
         path = os.path.join(source.scratch, "backup")
         source.succeed("backup", path)
         restored.succeed("restore", path)
         self.assertRegex(restored.succeed("tokens", "list").output, r"\nshop .* orders-\* +-\n")
-        for database in (12, number, 10):
+        self.assertRegex(restored.succeed("keyspaces").output, r"\ncarts +41 ")
+        for database in (12, number, 10, 40):
             with connect(restored, 1, database, token) as client:
                 self.assertEqual(client.eval("return redis.call('get', KEYS[1])", 1, "database"), b"%d" % database)

@@ -174,7 +174,7 @@ class People(people.PeopleTest):
                            "DBSIZE", "FLUSHALL")
         self.assertEqual(replies.count(":0\n"), 3, replies)
         copied = converse("AUTH " + nodes.client(1).token, "SET root x", "COPY root root DB 2 REPLACE", "MOVE root 2",
-                          "SWAPDB 0 2", "INFO keyspace")
+                          "SWAPDB 0 2", "INFO keyspace databases")
         self.assertEqual(copied.count("-ERR"), 3, copied)
         self.assertNotIn("db2", copied)
         with socket.create_connection(("127.0.0.1", port), timeout=cluster.ANSWER_SECONDS) as subscriber:

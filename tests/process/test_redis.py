@@ -194,7 +194,7 @@ class CommandsTest(RedisTest):
     def test_all_keys_go(self) -> None:
         self.expect(self.cluster.client(1).post("/v1/keyspaces", {"name": "emptied"}), 201)
         client = self.new_client(1)
-        names = client.info("keyspace")
+        names = client.info("databases")
         number = next(int(key.removeprefix("keyspace_of_db")) for key, name in names.items() if name == "emptied")
         emptied = redis.Redis(port=self.port(2), password=self.cluster.token, db=number)
         self.addCleanup(emptied.close)
@@ -385,7 +385,7 @@ class CommandsTest(RedisTest):
             self.expect(http.post("/v1/keyspaces", fields), 201)
         client = self.new_client(1)
         end = int(client.config_get("databases")["databases"])
-        names = {key: name for key, name in client.info("keyspace").items() if key.startswith("keyspace_of_db")}
+        names = client.info("databases")
         numbers = {name: int(key.removeprefix("keyspace_of_db")) for key, name in names.items()}
         self.assertEqual(numbers["default"], 0)
         self.assertTrue(all(number < end for number in numbers.values()))

@@ -109,7 +109,7 @@ class AvailabilityTest(cluster.ClusterTest):
 
     def test_clients_of_an_optimistic_keyspace_stay(self):
         self.expect(self.nodes.client(1).post("/v1/keyspaces", {"name": "loose", "mode": "optimistic"}), 201)
-        databases = self.run_command(self.connect(1), "INFO keyspace").decode()
+        databases = self.run_command(self.connect(1), "INFO databases").decode()
         select = "SELECT " + databases.split(":loose")[0].rsplit("db", 1)[1]
         cluster.wait_for("the node stores the keyspace", lambda: self.nodes.client(3).put(
             "k", b"1", keyspace="loose").status < 300)

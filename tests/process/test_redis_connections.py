@@ -161,7 +161,7 @@ class ConnectionsTest(cluster.ClusterTest):
     def test_a_key_whose_changes_the_node_cannot_see_is_invalidated_at_once(self):
         self.cluster.succeed("keyspaces", "create", "loose", "--mode", "optimistic")
         reader = self.connect(1)
-        number = run(reader, "INFO keyspace").split(b":loose")[0].rsplit(b"db", 1)[1].decode()
+        number = run(reader, "INFO databases").split(b":loose")[0].rsplit(b"db", 1)[1].decode()
         cluster.wait_for("the node stores the keyspace", lambda: run(reader, "SELECT " + number) == OK)
         self.assertIn(b"BCAST needs", run(reader, "CLIENT TRACKING ON BCAST"))
         self.assertEqual(run(reader, "CLIENT TRACKING ON"), OK)

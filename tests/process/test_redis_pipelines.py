@@ -28,7 +28,7 @@ class PipelinesTest(cluster.ClusterTest):
 
     def create_database(self, name: str, **fields: typing.Any) -> int:
         self.expect(self.cluster.client(1).post("/v1/keyspaces", {"name": name, **fields}), 201)
-        names = self.connect().info("keyspace")
+        names = self.connect().info("databases")
         return next(int(key.removeprefix("keyspace_of_db")) for key, value in names.items() if value == name)
 
     def send(self, node: int, *commands: tuple[str, ...]) -> typing.Any:

@@ -53,6 +53,19 @@ class RedisSaves(cluster.ClusterTest):
             cluster.wait_for("Redis has loaded the file", lambda: reader.info("persistence")["loading"] == 0)
             return reader.get(key)
 
+    def test_a_save_that_would_omit_a_keyspace_leaves_the_file_unchanged(self) -> None:
+        client = self.start()
+        self.expect(self.nodes.client(1).post("/v1/keyspaces", {"name": "orders"}), 201)
+        self.assertTrue(client.save())
+        before = self.file.read_bytes()
+        self.nodes.client(1).put("order", b"paid", keyspace="orders")
+        client.set("key", 1)
+        self.assertRaisesRegex(redis.ResponseError, "keyspaces change orders --database", client.save)
+        self.assertEqual(self.file.read_bytes(), before)
+        self.expect(self.nodes.client(1).ask("PATCH", "/v1/keyspaces/orders", b'{"database": 5}'), 200)
+        self.assertTrue(client.save())
+        self.assertEqual(self.saved("order", db=5), b"paid")
+
     def test_save_and_bgsave_write_the_file_that_lastsave_reports(self) -> None:
         self.file.write_bytes(b"old")
         os.utime(self.file, (1000, 1000))

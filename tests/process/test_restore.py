@@ -116,11 +116,11 @@ class Restore(cluster.ClusterTest):
         destination.client(1).put("key", b"1", keyspace="own")
         self.expect_omissions(restore(destination, back_up(source)),
                               "roaming peers cannot join",
-                              "Redis database number of keyspace 'first': it was 1 and is 6",
+                              "Redis database number of keyspace 'first': it was 1024 and is 1029",
                               "min_in_sync of keyspace 'second': it was 2 and is 1", "signed keyspace 'sealed'",
                               "token 'ci'.*not new", "token 'unused'.*deleted", "lease of 1500 ms",
                               "time limit of 60000 ms", "display name 'Owner'")
-        self.assertEqual(keyspaces(destination)["second"]["id"], 2)
+        self.assertEqual(keyspaces(destination)["second"]["database"], 1025)
         self.assertEqual(destination.client(1).ask("GET", "/v1/tokens").json()["tokens"], [])
         self.assertNotEqual(destination.client(1).ask("GET", "/v1/lease").json()["lease_ms"], 1500)
 

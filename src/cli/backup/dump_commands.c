@@ -384,9 +384,13 @@ enum exit_code export_command(struct session *session)
             "--replace needs a URL such as redis://localhost:6379, and does not take --prefix");
     if (redis_url_is_url(path) && options_have(&session->options, OPTION_RDB))
         return session_usage(session, "--rdb needs the name of a file instead of a URL");
+    bool is_rdb = !redis_url_is_url(path) && (options_have(&session->options, OPTION_RDB) ||
+                                              key_file_has_extension(path, ".rdb"));
+    if (!is_rdb && options_have(&session->options, OPTION_COMPLETE))
+        return session_usage(session, "--complete needs an RDB file, such as dump.rdb");
     if (redis_url_is_url(path))
         return export_server(session, write_commands);
-    if (options_have(&session->options, OPTION_RDB) || key_file_has_extension(path, ".rdb"))
+    if (is_rdb)
         return export_rdb(session);
     if (key_file_has_extension(path, ".aof"))
         return session_usage(session, "cannot export to an append-only file; export to an RDB "

@@ -144,6 +144,10 @@ enum exit_code export_rdb(struct session *session)
     struct rdb_export job = {.session = session, .omissions = json_array()};
     interrupt_init();
     enum err error = find_exported_keyspaces(&job, &detail);
+    if (error == ERR_OK && options_have(&session->options, OPTION_COMPLETE) &&
+        json_array_size(job.omissions) > 0)
+        error = errmsg_set(&detail, ERR_INVALID, "the file would omit %.400s",
+                           json_string_value(json_array_get(job.omissions, 0)));
     if (error == ERR_OK)
         error = part_file_begin(&file, session->words[0], &detail);
     if (error == ERR_OK)

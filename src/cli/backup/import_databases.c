@@ -1,7 +1,6 @@
 #include "cli/backup/import_databases.h"
 
 #include "base/check.h"
-#include "cli/backup/cluster_settings.h"
 #include "cli/client/call.h"
 #include "cli/client/keyspace_list.h"
 #include "cli/session/key_pages.h"
@@ -11,39 +10,6 @@
 #include "redis_format/resp.h"
 
 #include <stdlib.h>
-
-static const struct keyspace_entry *find_selectable(const struct keyspace_list *list, unsigned id)
-{
-    for (size_t i = 0; i < list->count && id < DATABASES_BUILT_IN; i++) {
-        const struct keyspace_entry *entry = &list->entries[i];
-        if (entry->id == id && !entry->is_family && !keyspace_is_reserved(entry->name))
-            return entry;
-    }
-    return NULL;
-}
-
-// Creates a keyspace for a Redis database, with the settings that the server would choose if a
-// Redis client wrote to that database.
-static enum err create(struct client *client, const struct keyspace_list *list, const char *name,
-                       struct errmsg *detail)
-{
-    const struct keyspace_entry *model = keyspace_list_find(list, KEYSPACE_DEFAULT);
-    struct keyspace_settings settings = {.primaries = "one"};
-    struct errmsg reason;
-    if (model != NULL) {
-        settings.strategy = model->strategy;
-        settings.replication_factor = model->replication_factor;
-        settings.min_in_sync = model->has_auto_minimum ? 0 : model->min_in_sync;
-    }
-    enum err error =
-        cluster_settings_raise(client, "next_keyspace_id", DATABASES_BUILT_IN, &reason);
-    if (error == ERR_OK)
-        error = keyspace_create(client, name, &settings, NULL, &reason);
-    if (error == ERR_OK)
-        return ERR_OK;
-    return errmsg_set(detail, error, "cannot create the keyspace '%.40s': %.400s", name,
-                      reason.text);
-}
 
 static bool is_given(const struct session *session, unsigned number)
 {
@@ -56,13 +22,22 @@ static bool writes(const struct session *session)
            !options_have(&session->options, OPTION_COMPARE);
 }
 
+// Returns whether `entry` is the keyspace of a database, and does not merely have its usual name.
+static bool is_keyspace_of(const struct session *session, const struct keyspace_entry *entry,
+                           unsigned number)
+{
+    if (is_given(session, number))
+        return strcmp(entry->name, session_keyspace(session)) == 0;
+    return entry->database.is_set && entry->database.value == number;
+}
+
 // Returns the name of a database's keyspace, which the caller frees.
 static char *name_keyspace(const struct session *session, const struct keyspace_list *list,
                            unsigned number)
 {
-    char fallback[sizeof "db4294967295"];
-    const struct keyspace_entry *entry = find_selectable(list, number);
-    snprintf(fallback, sizeof fallback, "db%u", number);
+    char fallback[KEYSPACE_NAME_BYTES_MAX + 1];
+    const struct keyspace_entry *entry = keyspace_list_find_database(list, number);
+    database_keyspace_name(number, fallback);
     const char *name = is_given(session, number) ? session_keyspace(session)
                        : entry != NULL           ? entry->name
                                                  : fallback;
@@ -93,7 +68,12 @@ static enum err choose(struct import_databases *databases, struct session *sessi
     const char *name = databases->keyspaces[number] = name_keyspace(session, &list, number);
     const struct keyspace_entry *entry = keyspace_list_find(&list, name);
     if (error == ERR_OK && entry == NULL && !is_given(session, number) && writes(session))
-        error = create(&session->client, &list, name, detail);
+        error = keyspace_create_database(&session->client, &list, number, detail);
+    if (error == ERR_OK && entry != NULL && !is_keyspace_of(session, entry, number))
+        error = errmsg_set(detail, ERR_EXISTS,
+                           "cannot import database %u: the keyspace '%.64s' has another number; "
+                           "run 'brusio keyspaces change %.64s --database %u', or delete it",
+                           number, name, name, number);
     if (error == ERR_OK && entry != NULL && databases->gets_commands)
         error = refuse_eviction(entry, detail);
     keyspace_list_release(&list);
@@ -198,8 +178,10 @@ static enum err warn_of_unused(const struct import_databases *databases, struct 
     enum err error = keyspace_list_fetch(&list, &session->client, detail);
     for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_OK; number++) {
         char *name = name_keyspace(session, &list, number);
+        const struct keyspace_entry *entry = keyspace_list_find(&list, name);
         bool has_keys = false;
-        if (databases->keyspaces[number] == NULL && keyspace_list_find(&list, name) != NULL)
+        if (databases->keyspaces[number] == NULL && entry != NULL &&
+            is_keyspace_of(session, entry, number))
             error = find_key(&session->client, name, &has_keys, detail);
         if (has_keys)
             key_report_key(report, KEY_WARNING_UNUSED_KEYSPACE, slice_of_text(name));
@@ -225,15 +207,13 @@ enum err import_databases_warn(const struct import_databases *databases, struct 
 
 // Returns false if no database corresponds to the keyspace.
 static bool assign_number(struct import_databases *databases, const struct session *session,
-                          const struct keyspace_list *list, const char *keyspace)
+                          const struct keyspace_entry *entry)
 {
     for (unsigned number = 0; number < RDB_DATABASES_MAX; number++) {
-        char *name = name_keyspace(session, list, number);
-        if (strcmp(name, keyspace) == 0) {
-            databases->keyspaces[number] = name;
+        if (is_keyspace_of(session, entry, number)) {
+            databases->keyspaces[number] = memory_copy(entry->name, strlen(entry->name) + 1);
             return true;
         }
-        free(name);
     }
     return false;
 }
@@ -250,19 +230,27 @@ enum err import_databases_find(struct import_databases *databases, struct sessio
     databases->takes_one = only >= 0;
     if (only >= 0)
         databases->keyspaces[only] = name_keyspace(session, &list, (unsigned)only);
+    const struct keyspace_entry *chosen =
+        only >= 0 ? keyspace_list_find(&list, databases->keyspaces[only]) : NULL;
+    if (chosen != NULL && !is_keyspace_of(session, chosen, (unsigned)only))
+        error = errmsg_set(detail, ERR_NOT_FOUND,
+                           "database %u has no keyspace, and '%.64s' has another number; name it "
+                           "with --keyspace",
+                           (unsigned)only, chosen->name);
     for (size_t i = 0; only < 0 && i < list.count && error == ERR_OK; i++) {
         const struct keyspace_entry *entry = &list.entries[i];
         bool has_keys = false;
         if (entry->is_family || keyspace_is_reserved(entry->name))
             continue;
-        if (databases->includes_empty && assign_number(databases, session, &list, entry->name))
+        if (databases->includes_empty && assign_number(databases, session, entry))
             continue;
         error = find_key(&session->client, entry->name, &has_keys, detail);
-        if (has_keys && !assign_number(databases, session, &list, entry->name))
+        if (has_keys && !assign_number(databases, session, entry))
             omissions_add(
                 omissions,
-                "the keyspace '%s', which has no database number; export it with --keyspace",
-                entry->name);
+                "the keyspace '%s', which has no database number below %u; export it with "
+                "--keyspace, or run 'brusio keyspaces change %s --database N'",
+                entry->name, RDB_DATABASES_MAX, entry->name);
     }
     keyspace_list_release(&list);
     return error;

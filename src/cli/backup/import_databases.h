@@ -1,8 +1,8 @@
 // Chooses the keyspace for each database of a Redis snapshot that is imported.
 //
 // A database goes to the keyspace that Redis clients reach with the same number (model/database.h).
-// If there is none, or if the number is 16 or more, it goes to the keyspace "dbN". With --keyspace,
-// only the first database is imported, into that keyspace.
+// If there is none, it goes to the new keyspace "dbN". With --keyspace, only the first database is
+// imported, into that keyspace.
 #ifndef BRUSIO_CLI_BACKUP_IMPORT_DATABASES_H
 #define BRUSIO_CLI_BACKUP_IMPORT_DATABASES_H
 

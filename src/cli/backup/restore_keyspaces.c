@@ -18,9 +18,10 @@
 // A keyspace that must exist before keys are restored. For a channel, this is its parent keyspace.
 struct needed {
     char name[KEYSPACE_NAME_BYTES];
-    const json_t *settings; // borrowed from the backup
-    json_t *inherited;      // borrowed from restore_lineage_keyspaces, or NULL
-    uint64_t id;            // the id in the backup; 0 if the keyspace is renamed
+    const json_t *settings;          // borrowed from the backup
+    json_t *inherited;               // borrowed from restore_lineage_keyspaces, or NULL
+    uint64_t id;                     // the id in the backup; 0 if the keyspace is renamed
+    struct database_number database; // in the backup; not set if the keyspace is renamed
     bool is_family;
     bool holds_keys; // the destination keyspace had keys before the restore
 };
@@ -150,6 +151,17 @@ static enum err refuse_existing(const struct content *content, const char *desti
                       destination, problem, content->name, content->name);
 }
 
+static struct database_number saved_database(const struct plan *plan, const struct content *content)
+{
+    const struct contents *contents = &plan->restore->backup.contents;
+    json_t *all = json_array();
+    for (size_t i = 0; i < contents->count; i++)
+        members_append(all, json_incref(contents->items[i].settings));
+    struct database_number number = keyspace_database_of(content->settings, all);
+    json_decref(all);
+    return number;
+}
+
 static enum err plan_keyspace(struct plan *plan, const struct content *content,
                               const char *destination, struct errmsg *detail)
 {
@@ -176,6 +188,8 @@ static enum err plan_keyspace(struct plan *plan, const struct content *content,
                           destination);
     if (!has_family || (!content->is_channel && content->name == destination)) {
         plan->needed[plan->count] = needed_for(content, destination);
+        if (strcmp(content->name, destination) == 0)
+            plan->needed[plan->count].database = saved_database(plan, content);
         plan->needed[plan->count++].holds_keys = holds;
     }
     return error;
@@ -272,6 +286,18 @@ static struct keyspace_settings settings_of(const struct plan *plan, const struc
                                       .stability_ms = members_number(saved, "stability_ms")};
 }
 
+// report_differences tells the user if the cluster refuses the keyspace's database number.
+static enum err create_numbered(struct plan *plan, const struct needed *needed,
+                                struct keyspace_settings settings, struct errmsg *detail)
+{
+    settings.database = needed->database.value;
+    enum err error = keyspace_create(plan->client, needed->name, &settings, NULL, detail);
+    if (settings.database == 0 || (error != ERR_EXISTS && !cluster_settings_is_refusal(error)))
+        return error;
+    settings.database = 0;
+    return keyspace_create(plan->client, needed->name, &settings, NULL, detail);
+}
+
 // Creates the keyspace, or applies the backup's settings to an existing empty strong keyspace.
 static enum err apply(struct plan *plan, const struct needed *needed, struct errmsg *detail)
 {
@@ -280,7 +306,7 @@ static enum err apply(struct plan *plan, const struct needed *needed, struct err
         return restore_lineage_create(plan->restore, needed->inherited, detail);
     struct keyspace_settings settings = settings_of(plan, needed);
     if (existing == NULL)
-        return keyspace_create(plan->client, needed->name, &settings, NULL, detail);
+        return create_numbered(plan, needed, settings, detail);
     if (needed->holds_keys || !is_strong(existing) || settings.strategy == NULL)
         return ERR_OK;
     bool is_same = strcmp(text_of(existing, "strategy"), settings.strategy) == 0 &&
@@ -320,8 +346,8 @@ static enum err skip_ids(struct plan *plan, uint64_t *next, uint64_t id, struct 
 
 // Creates the keyspaces. The cluster assigns ids in increasing order, so keyspaces that can keep
 // their ids from the backup go first, sorted by id. The others get ids that the source cluster
-// never used. A Redis client selects a keyspace by id, so a reused id could send it to the wrong
-// one.
+// never used. The id is the default database number, so a reused id could send a Redis client to
+// the wrong keyspace.
 static enum err apply_all(struct plan *plan, struct errmsg *detail)
 {
     const struct restore *restore = plan->restore;
@@ -415,6 +441,29 @@ static enum err apply_options(struct plan *plan, const struct needed *needed, st
     return ERR_OK;
 }
 
+static struct database_number present_database(const struct plan *plan, const struct needed *needed)
+{
+    return keyspace_database_of(find_existing(plan, needed->name), plan->existing);
+}
+
+static bool has_other_number(const struct plan *plan, const struct needed *needed)
+{
+    struct database_number present = present_database(plan, needed);
+    return needed->database.is_set && present.is_set && present.value != needed->database.value;
+}
+
+// An inherited keyspace was created without its number. One that existed before keeps its own,
+// because applications may have selected it.
+static enum err renumber_inherited(struct plan *plan, const struct needed *needed,
+                                   struct errmsg *detail)
+{
+    const struct keyspace_settings settings = {.database = needed->database.value};
+    if (needed->inherited == NULL || !has_other_number(plan, needed))
+        return ERR_OK;
+    enum err error = keyspace_change(plan->client, needed->name, &settings, NULL, detail);
+    return error == ERR_EXISTS || cluster_settings_is_refusal(error) ? ERR_OK : error;
+}
+
 // --- reporting
 
 static void report_setting(struct plan *plan, const struct needed *needed, const json_t *actual,
@@ -427,9 +476,8 @@ static void report_setting(struct plan *plan, const struct needed *needed, const
     char *saved_text = json_dumps(saved, JSON_ENCODE_ANY);
     char *now_text = json_dumps(now, JSON_ENCODE_ANY);
     CHECK(saved_text != NULL && now_text != NULL);
-    omissions_add(plan->restore->omissions, "%s of keyspace '%s': it was %s and is %s here",
-                  strcmp(name, "id") == 0 ? "the Redis database number" : name, needed->name,
-                  saved_text, now_text);
+    omissions_add(plan->restore->omissions, "%s of keyspace '%s': it was %s and is %s here", name,
+                  needed->name, saved_text, now_text);
     free(saved_text);
     free(now_text);
 }
@@ -441,8 +489,11 @@ static void report_differences(struct plan *plan, const struct needed *needed)
         "rumor_ms",     "anti_entropy_ms",     "audit_ms",  "retention_ms",
         "stability_ms", "outcome_retention_ms"};
     const json_t *actual = find_existing(plan, needed->name);
-    if (needed->id != 0 && !needed->is_family)
-        report_setting(plan, needed, actual, "id");
+    if (has_other_number(plan, needed))
+        omissions_add(plan->restore->omissions,
+                      "the Redis database number of keyspace '%s': it was %" PRIu32
+                      " and is %" PRIu32 " here",
+                      needed->name, needed->database.value, present_database(plan, needed).value);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         report_setting(plan, needed, actual, names[i]);
     if (!is_set(needed->settings, "min_in_sync_auto"))
@@ -539,6 +590,8 @@ enum err restore_keyspaces(struct restore *restore, struct errmsg *detail)
         error = fetch_existing(&plan, detail);
     for (size_t i = 0; i < plan.count && error == ERR_OK; i++)
         error = apply_options(&plan, &plan.needed[i], detail);
+    for (size_t i = 0; i < plan.count && error == ERR_OK; i++)
+        error = renumber_inherited(&plan, &plan.needed[i], detail);
     if (error == ERR_OK)
         error = fetch_existing(&plan, detail);
     for (size_t i = 0; i < plan.count && error == ERR_OK; i++)

@@ -1,8 +1,8 @@
 // Creates the selected keyspaces of a backup in the destination cluster.
 //
-// A new keyspace keeps its id from the backup, unless the destination has already used that id. The
-// id is also the keyspace's Redis database number. Every setting that ends up different from the
-// backup's is reported in `restore->omissions`.
+// A new keyspace keeps its id and its Redis database number from the backup, unless the destination
+// has already used them. Every setting that ends up different from the backup's is
+// reported in `restore->omissions`.
 #ifndef BRUSIO_CLI_BACKUP_RESTORE_KEYSPACES_H
 #define BRUSIO_CLI_BACKUP_RESTORE_KEYSPACES_H
 

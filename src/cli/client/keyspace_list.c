@@ -4,8 +4,9 @@
 #include "base/percent.h"
 #include "base/utf8.h"
 #include "json/members.h"
-#include "model/keyspace.h"
+#include "model/database.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -60,13 +61,43 @@ void copies_add_json(const struct copies *copies, json_t *object)
     json_object_set_new(object, "moves_left", json_integer((json_int_t)copies->moves_left));
 }
 
-static void decode_entry(struct keyspace_entry *entry, const json_t *object)
+static bool has_selectable_id(const json_t *all, uint32_t id)
+{
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *other = json_array_get(all, i);
+        if (members_number(other, "id") == id && !json_is_true(json_object_get(other, "family")))
+            return true;
+    }
+    return false;
+}
+
+struct database_number keyspace_database_of(const json_t *keyspace, const json_t *all)
+{
+    const json_t *stated = json_object_get(keyspace, "database");
+    const char *name = json_string_value(json_object_get(keyspace, "name"));
+    uint32_t id = (uint32_t)members_number(keyspace, "id");
+    uint32_t number = 0;
+    if (stated != NULL)
+        return (struct database_number){json_is_integer(stated),
+                                        (uint32_t)json_integer_value(stated)};
+    if (name == NULL || !members_have(keyspace, "id") ||
+        json_is_true(json_object_get(keyspace, "family")))
+        return (struct database_number){.is_set = false};
+    bool follows_name = slice_equal(members_slice(keyspace, "mode"), slice_of_text("strong")) &&
+                        database_derives_from_name(name, id, &number) &&
+                        !has_selectable_id(all, number);
+    return (struct database_number){.is_set = true, .value = follows_name ? number : id};
+}
+
+static void decode_entry(struct keyspace_entry *entry, const json_t *object, const json_t *all)
 {
     const char *name = json_string_value(json_object_get(object, "name"));
     const char *strategy = json_string_value(json_object_get(object, "strategy"));
     const char *mode = json_string_value(json_object_get(object, "mode"));
     *entry = (struct keyspace_entry){
         .id = members_number(object, "id"),
+        .database = keyspace_database_of(object, all),
+        .shards = members_number(object, "shards"),
         .replication_factor = members_number(object, "replication_factor"),
         .min_in_sync = members_number(object, "min_in_sync"),
         .has_auto_minimum = json_is_true(json_object_get(object, "min_in_sync_auto")),
@@ -103,7 +134,7 @@ enum err keyspace_list_fetch(struct keyspace_list *list, struct client *client,
         list->entries = memory_zeroed(count > 0 ? count : 1, sizeof *list->entries);
         list->count = count;
         for (size_t i = 0; i < count; i++)
-            decode_entry(&list->entries[i], json_array_get(keyspaces, i));
+            decode_entry(&list->entries[i], json_array_get(keyspaces, i), keyspaces);
     }
     json_decref(answer);
     return e;
@@ -118,12 +149,22 @@ const struct keyspace_entry *keyspace_list_find(const struct keyspace_list *list
     return NULL;
 }
 
+const struct keyspace_entry *keyspace_list_find_database(const struct keyspace_list *list,
+                                                         uint32_t number)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (list->entries[i].database.is_set && list->entries[i].database.value == number)
+            return &list->entries[i];
+    return NULL;
+}
+
 static json_t *encode_settings(const struct keyspace_settings *settings)
 {
     const struct {
         const char *name;
         uint64_t value;
     } numbers[] = {
+        {"database", settings->database},
         {"replication_factor", settings->replication_factor},
         {"min_in_sync", settings->min_in_sync},
         {"rumor_k", settings->rumor_k},
@@ -199,6 +240,38 @@ enum err keyspace_create(struct client *client, const char *name,
     enum err e = ask_for_copies(client, METHOD_POST, "/v1/keyspaces", body, copies, detail);
     json_decref(body);
     return e;
+}
+
+// A cluster below LEVEL_0_8 cannot be told the number. It derives one below DATABASES_DEFAULT from
+// the name, if the keyspace's ID is not such a number itself.
+enum err keyspace_create_database(struct client *client, const struct keyspace_list *list,
+                                  uint32_t number, struct errmsg *detail)
+{
+    const struct keyspace_entry *model = keyspace_list_find(list, KEYSPACE_DEFAULT);
+    struct keyspace_settings settings = {.primaries = "one"};
+    char name[KEYSPACE_NAME_BYTES_MAX + 1];
+    struct errmsg reason;
+    enum err error = ERR_OK;
+    database_keyspace_name(number, name);
+    if (model != NULL) {
+        settings.strategy = model->strategy;
+        settings.replication_factor = model->replication_factor;
+        settings.min_in_sync = model->has_auto_minimum ? 0 : model->min_in_sync;
+    }
+    if (number >= DATABASES_DEFAULT) {
+        settings.database = number;
+    } else {
+        json_t *body = json_pack("{si}", "next_keyspace_id", (int)DATABASES_DEFAULT);
+        error = client_ask_json(client, METHOD_POST, "/v1/counters", body, NULL, &reason);
+        json_decref(body);
+    }
+    if (error == ERR_OK)
+        error = keyspace_create(client, name, &settings, NULL, &reason);
+    if (error == ERR_OK)
+        return ERR_OK;
+    return errmsg_set(detail, error,
+                      "cannot create the keyspace '%s' for database %" PRIu32 ": %.350s", name,
+                      number, reason.text);
 }
 
 // Gives "<prefix><name><suffix>" with a closing NUL; to be released in any case.

@@ -5,6 +5,7 @@
 #define BRUSIO_CLI_CLIENT_KEYSPACE_LIST_H
 
 #include "cli/client/client.h"
+#include "model/keyspace.h"
 
 enum {
     KEYSPACE_LIST_MAX = 1024,
@@ -24,6 +25,9 @@ struct copies {
 struct keyspace_entry {
     char name[KEYSPACE_NAME_BYTES];
     uint64_t id;
+    struct database_number database;
+    uint64_t primary; // 0 if there is none, or if the slots have different ones
+    uint64_t shards;
     char mode[KEYSPACE_WORD_BYTES]; // "strong", "optimistic"
     char strategy[KEYSPACE_WORD_BYTES];
     uint64_t replication_factor; // 0 when it does not apply
@@ -40,7 +44,6 @@ struct keyspace_entry {
     bool is_signed;
     bool is_first_wins;
     bool is_paused;
-    uint64_t primary; // 0: none
     uint64_t retention_ms;
 };
 
@@ -55,6 +58,20 @@ void keyspace_list_release(struct keyspace_list *list);
 // Replaces what `list` held.
 WARN_UNUSED enum err keyspace_list_fetch(struct keyspace_list *list, struct client *client,
                                          struct errmsg *detail);
+
+// Returns the database number of `keyspace`, an element of the JSON array `all`. Servers and
+// backups below LEVEL_0_8 do not state it, so it then follows from the IDs and names.
+struct database_number keyspace_database_of(const json_t *keyspace, const json_t *all);
+
+// Returns NULL if the database has no keyspace.
+const struct keyspace_entry *keyspace_list_find_database(const struct keyspace_list *list,
+                                                         uint32_t number);
+
+// Creates the keyspace "db<number>" with the settings that a node would choose if a Redis client
+// wrote to that database. `list` has the cluster's keyspaces.
+WARN_UNUSED enum err keyspace_create_database(struct client *client,
+                                              const struct keyspace_list *list, uint32_t number,
+                                              struct errmsg *detail);
 
 // NULL when there is none.
 const struct keyspace_entry *keyspace_list_find(const struct keyspace_list *list, const char *name);
@@ -74,6 +91,7 @@ WARN_UNUSED enum err strategy_set(struct client *client, const char *strategy,
 
 // What to create or change: NULL and 0 are left to the server, or as they are.
 struct keyspace_settings {
+    uint64_t database;
     const char *strategy;
     uint64_t replication_factor;
     uint64_t min_in_sync;

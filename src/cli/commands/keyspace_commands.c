@@ -30,8 +30,11 @@ static void add_strong(struct grid *grid, const struct keyspace_entry *entry)
     else
         add_number(grid, entry->replication_factor);
     add_number(grid, entry->min_in_sync);
-    for (size_t i = 0; i < 2; i++)
-        grid_add(grid, COLOR_DIM, "-");
+    if (entry->primary == 0 && entry->shards > 1)
+        grid_add(grid, COLOR_NONE, "several");
+    else
+        add_number(grid, entry->primary);
+    grid_add(grid, COLOR_DIM, "-");
 }
 
 static void add_optimistic(struct grid *grid, const struct keyspace_entry *entry)
@@ -63,7 +66,7 @@ static void add_usage(struct grid *grid, const struct keyspace_entry *entry)
 
 static void print_list(const struct session *session, const struct keyspace_list *list)
 {
-    static const char *const titles[] = {"NAME",    ">ID",          "MODE",     "STRATEGY",
+    static const char *const titles[] = {"NAME",    ">DATABASE",    "MODE",     "STRATEGY",
                                          ">COPIES", ">MIN IN SYNC", ">PRIMARY", ">RETENTION",
                                          ">SIZE",   ">LIMIT",       "EVICTION"};
     struct grid grid;
@@ -72,7 +75,10 @@ static void print_list(const struct session *session, const struct keyspace_list
         const struct keyspace_entry *entry = &list->entries[i];
         bool optimistic = strcmp(entry->mode, "optimistic") == 0;
         grid_add_bytes(&grid, slice_of_text(entry->name));
-        grid_add(&grid, COLOR_NONE, "%llu", (unsigned long long)entry->id);
+        if (entry->database.is_set)
+            grid_add(&grid, COLOR_NONE, "%" PRIu32, entry->database.value);
+        else
+            grid_add(&grid, COLOR_DIM, "-");
         grid_add(&grid, COLOR_NONE, "%s%s%s%s%s", entry->mode, entry->is_family ? ",family" : "",
                  entry->is_signed ? ",signed" : "", entry->is_first_wins ? ",first-wins" : "",
                  entry->is_paused ? ",paused" : "");
@@ -156,6 +162,7 @@ static struct keyspace_settings settings_of(const struct session *session)
 {
     const struct options *options = &session->options;
     return (struct keyspace_settings){
+        .database = options->number[OPTION_DATABASE],
         .strategy = options->text[OPTION_STRATEGY],
         .replication_factor = options->number[OPTION_REPLICATION_FACTOR],
         .min_in_sync = options->number[OPTION_MIN_IN_SYNC],
@@ -175,13 +182,32 @@ static struct keyspace_settings settings_of(const struct session *session)
     };
 }
 
-static enum exit_code finish(const struct session *session, enum err e, const char *done,
+// The change stands even if this request fails.
+static struct database_number fetch_database_number(struct session *session)
+{
+    struct keyspace_list list;
+    keyspace_list_init(&list);
+    const struct keyspace_entry *entry = NULL;
+    if (keyspace_list_fetch(&list, &session->client, &(struct errmsg){0}) == ERR_OK)
+        entry = keyspace_list_find(&list, session->words[0]);
+    struct database_number number = entry != NULL ? entry->database : (struct database_number){0};
+    keyspace_list_release(&list);
+    return number;
+}
+
+static enum exit_code finish(struct session *session, enum err e, const char *done,
                              const struct copies *copies, const struct errmsg *detail)
 {
     if (e != ERR_OK)
         return session_fail(session, e, detail);
+    bool is_numbered =
+        strcmp(done, "created") == 0 || options_have(&session->options, OPTION_DATABASE);
+    struct database_number database =
+        is_numbered ? fetch_database_number(session) : (struct database_number){0};
     if (session->output.json) {
         json_t *object = json_pack("{ss}", "status", "success");
+        if (database.is_set)
+            members_put_number(object, "database", database.value);
         output_json_bytes(object, "name", slice_of_text(session->words[0]));
         copies_add_json(copies, object);
         output_json(object);
@@ -190,6 +216,8 @@ static enum exit_code finish(const struct session *session, enum err e, const ch
         output_printable(stdout, slice_of_text(session->words[0]));
         putchar('\n');
         copies_print(copies);
+        if (database.is_set)
+            printf("Redis clients select it with SELECT %" PRIu32 "\n", database.value);
     }
     return session_finish(session);
 }

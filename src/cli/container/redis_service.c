@@ -233,9 +233,9 @@ static const char *take_threads(struct translation *translation, const char *val
 static const char *take_databases(struct translation *translation, const char *value)
 {
     uint64_t count;
-    return number_parse(value, 1, DATABASES_BUILT_IN, &count)
+    return number_parse(value, 1, DATABASE_NAMED_FIRST, &count)
                ? add_option(translation, "--redis-databases=%s", value)
-               : "databases 0 to 15 exist; create further ones with 'brusio keyspaces create'";
+               : "there can be 1 to 1024 databases, of which 64 can have keys";
 }
 
 // --- files

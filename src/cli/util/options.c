@@ -49,6 +49,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_SAMPLE] = SPEC_NUMBER("sample", "COUNT", 1, UINT32_MAX, "stop after about COUNT keys"),
     [OPTION_ALL] = SPEC_FLAG("all", "recover all nodes that 'brusio fail' has\n"
                                     "taken offline"),
+    [OPTION_DATABASE] = SPEC_NUMBER("database", "N", 1, DATABASE_NUMBER_MAX,
+                                    "the number that Redis clients select\n"
+                                    "(default: N for dbN, or else 1024 or more)"),
     [OPTION_STRATEGY] = SPEC_CHOICE("strategy", "full|consistent",
                                     "full: every node stores every key;\n"
                                     "consistent: R nodes store each key"),
@@ -193,6 +196,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_RDB] = SPEC_CHOICE("rdb", "redis|valkey",
                                "write an RDB file for this server, whatever\n"
                                "its name (default for *.rdb: redis)"),
+    [OPTION_COMPLETE] = SPEC_FLAG("complete", "write no RDB file if it would omit anything"),
     [OPTION_SINCE] = SPEC_TEXT("since", "PEER|all",
                                "export only the writes that PEER lacks;\n"
                                "'all' (default) exports every write"),

@@ -4,6 +4,7 @@
 #include "core/gossip/keyspace_grant.h"
 #include "core/guest/guest_dots.h"
 #include "core/space/checkpoint.h"
+#include "model/database.h"
 
 #include <stdlib.h>
 
@@ -16,6 +17,7 @@ static void add_keyspace(struct cluster_map *map, const struct optimistic_keyspa
     map->optimistic[map->optimistic_count++] = *keyspace;
     if (keyspace->id >= map->next_keyspace_id)
         map->next_keyspace_id = keyspace->id + 1;
+    database_derive_numbers(map);
 }
 
 void guest_keyspaces_carry_over(struct cluster_map *view, const struct cluster_map *own)

@@ -2,6 +2,7 @@
 // next_slots.c that of each slot.
 
 #include "core/map/next_map.h"
+#include "model/database.h"
 
 #include "base/check.h"
 #include "core/fitness/crash_loop.h"
@@ -36,6 +37,17 @@ static void raise_level(struct cluster_map *map)
     map->level = known;
 }
 
+static void number_new_keyspace(struct cluster_map *map, const struct change *change,
+                                const char *name, uint32_t id)
+{
+    if (!cluster_map_speaks(map, LEVEL_0_8))
+        database_derive_numbers(map);
+    else if (change->database.is_set && database_is_possible(map, id))
+        database_set_number(map, id, change->database.value);
+    else if (database_is_possible(map, id))
+        database_set_number(map, id, database_default_number(map, name, id));
+}
+
 // Its slots come with fill_keyspace, once all else of the map is what it will be.
 static void create_keyspace(struct cluster_map *map, const struct change *change)
 {
@@ -47,6 +59,7 @@ static void create_keyspace(struct cluster_map *map, const struct change *change
     auto_minimum_set(map, &created->keyspace, change->min_in_sync);
     memcpy(created->keyspace.name, change->name, sizeof created->keyspace.name);
     keyspace_options_set(&created->keyspace.options, &change->options, change->sets_options);
+    number_new_keyspace(map, change, change->name, created->keyspace.id);
 }
 
 static void start_decision_log(const struct cluster_map *map, struct optimistic_keyspace *keyspace)
@@ -99,6 +112,8 @@ static void create_optimistic(struct cluster_map *map, const struct change *chan
     created->id = map->next_keyspace_id++;
     created->primary = NODE_NONE;
     created->primary_epoch = 0;
+    created->database = (struct database_number){.is_set = false};
+    number_new_keyspace(map, change, created->name, created->id);
     if (created->is_first_wins)
         start_decision_log(map, created);
 }
@@ -356,6 +371,9 @@ static void apply_change(struct cluster_map *map, const struct change *change, n
         hand_over(map, change, spared, progress);
     } else if (change->kind == CHANGE_RESUME) {
         resume_decisions(map, change, progress);
+    } else if (change->kind == CHANGE_DATABASE) {
+        progress->changed |= !next_map_satisfies(map, change);
+        database_set_number(map, change->keyspace, change->database.value);
     } else if (change->kind == CHANGE_REGROUP) {
         regroup(map, change->keyspace, progress);
     } else {
@@ -411,6 +429,8 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
     // Who is taken for dead loses its lease first: nobody else is to wait for that.
     node_set spared = wants->fate.down != 0 ? ~UINT64_C(0) : wants->spared;
     delete_keyspaces(out, wants, spared, &progress);
+    if (!cluster_map_speaks(out, LEVEL_0_8))
+        database_derive_numbers(out);
     next_members_apply_fate(out, &wants->fate, &progress);
     for (unsigned i = 0; i < wants->change_count; i++)
         apply_change(out, &wants->changes[i], spared, &progress);
@@ -573,8 +593,29 @@ static enum err check_lineage(const struct cluster_map *map, const struct lineag
     return map->optimistic_count == 0 && lineage->epoch == 0 ? ERR_OK : ERR_EXISTS;
 }
 
+static bool is_database_taken(const struct cluster_map *map, const struct change *change)
+{
+    uint32_t holder = 0;
+    return change->database.is_set && database_keyspace(map, change->database.value, &holder) &&
+           (change->kind != CHANGE_DATABASE || holder != change->keyspace);
+}
+
+// Database 0 is always the keyspace `default`.
+static enum err check_renumbering(const struct cluster_map *map, uint32_t id)
+{
+    if (!has_keyspace(map, id))
+        return ERR_NOT_FOUND;
+    return id != 0 && database_is_possible(map, id) ? ERR_OK : ERR_ILLEGAL;
+}
+
 enum err next_map_check_change(const struct cluster_map *map, const struct change *change)
 {
+    if (change_level(change) > LEVEL_OLDEST && !cluster_map_speaks(map, change_level(change)))
+        return ERR_NOT_YET;
+    if (is_database_taken(map, change))
+        return ERR_EXISTS;
+    if (change->kind == CHANGE_DATABASE)
+        return check_renumbering(map, change->keyspace);
     if (change->kind == CHANGE_LINEAGE)
         return check_lineage(map, &change->lineage);
     if (change->kind == CHANGE_LEASE || change->kind == CHANGE_PERMIT_REVOKE ||
@@ -662,6 +703,10 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
     case CHANGE_RESUME: {
         const struct optimistic_keyspace *resumed = cluster_map_optimistic(map, change->keyspace);
         return resumed != NULL && resumed->log_epoch != change->epoch;
+    }
+    case CHANGE_DATABASE: {
+        uint32_t number = 0;
+        return database_number(map, change->keyspace, &number) && number == change->database.value;
     }
     case CHANGE_REGROUP:
         return keyspace != NULL && !cluster_map_is_scattered(map, keyspace);

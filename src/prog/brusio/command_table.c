@@ -229,7 +229,7 @@ static const struct command files[] = {
                  "brusio export redis://localhost:6379 --replace\n"
                  "brusio export users.csv --prefix user:",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) |
-                OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_RDB),
+                OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_RDB) | OPTION_BIT(OPTION_COMPLETE),
      .words_min = 1,
      .words_max = 1,
      .connects = true,
@@ -364,20 +364,23 @@ static const struct command keyspaces[] = {
      .detail = "A strong keyspace takes the options from --strategy to --eviction.\n"
                "An optimistic keyspace takes the other options, which cannot be\n"
                "changed later. A family, such as 'lists', is a namespace of channels, such as\n"
-               "'lists/home'. A channel is created on first use.",
+               "'lists/home'. A channel is created on first use.\n"
+               "The command prints the database number that Redis clients select.",
      .examples = "brusio keyspaces create orders --strategy consistent\n"
                  "brusio keyspaces create carts --mode optimistic --retention 30d",
-     .options = OPTIONS_OF_CLIENT | BITS_STRONG | BITS_OPTIMISTIC,
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_DATABASE) | BITS_STRONG | BITS_OPTIMISTIC,
      .words_min = 1,
      .words_max = 1,
      .connects = true,
      .run = keyspaces_create_command},
     {.name = "keyspaces change",
      .operands = "NAME",
-     .summary = "change a strong keyspace's settings",
+     .summary = "change a keyspace's settings",
+     .detail = "An optimistic keyspace can change only its database number. That option cannot\n"
+               "be combined with others, and also affects the clients that are connected.",
      .examples = "brusio keyspaces change orders --min-in-sync 3\n"
                  "brusio keyspaces change cache --size-limit 2GiB --eviction allkeys-lru",
-     .options = OPTIONS_OF_CLIENT | BITS_STRONG,
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_DATABASE) | BITS_STRONG,
      .words_min = 1,
      .words_max = 1,
      .connects = true,

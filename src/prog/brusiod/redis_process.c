@@ -87,8 +87,9 @@ static int spawn_exporter(struct redis_process *process, char *program, char **e
 {
     char command[] = "export";
     char format[] = "--rdb=redis";
+    char complete[] = "--complete";
     char file[PATH_MAX];
-    char *const arguments[] = {program, command, format, file, NULL};
+    char *const arguments[] = {program, command, format, complete, file, NULL};
     posix_spawn_file_actions_t actions;
     snprintf(file, sizeof file, "%s", process->options->redis.snapshot_file);
     CHECK(posix_spawn_file_actions_init(&actions) == 0);

@@ -310,6 +310,8 @@ static void want_change(struct map_walk *walk)
     if (change.kind == CHANGE_KEYSPACE_CREATE && walk->map.keyspace_count >= KEYSPACES_USED_MAX)
         return;
     snprintf(change.name, sizeof change.name, "space-%u", below(walk, KEYSPACES_USED_MAX));
+    if (change.kind == CHANGE_DATABASE)
+        change.database = (struct database_number){true, below(walk, 2 * KEYSPACES_USED_MAX)};
     if (change.kind == CHANGE_OPTIMISTIC_CREATE) {
         change.optimistic = optimistic_keyspace_default();
         snprintf(change.optimistic.name, sizeof change.optimistic.name, "space-%u",

@@ -4,6 +4,7 @@
 #include "core/gossip/upkeep.h"
 #include "core/node/peering.h"
 #include "core/optimistic/gossip.h"
+#include "front/http/admin/database_field.h"
 #include "front/http/admin/replica_counts.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/node_json.h"
@@ -14,7 +15,9 @@
 #include "front/http/server/router.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
+#include "model/database.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 // --- showing
@@ -28,6 +31,15 @@ static json_t *size_json(const struct exchange *exchange, uint32_t keyspace)
     return is_shown ? json_integer((json_int_t)bytes) : json_null();
 }
 
+// Returns NODE_NONE unless all slots have the same primary.
+static node_id common_primary(const struct map_keyspace *keyspace)
+{
+    for (unsigned i = 1; i < keyspace->set_count; i++)
+        if (keyspace->sets[i].primary != keyspace->sets[0].primary)
+            return NODE_NONE;
+    return keyspace->sets[0].primary;
+}
+
 static json_t *strong_json(const struct exchange *exchange, const struct map_keyspace *held)
 {
     const struct cluster_map *map = host_map(exchange->front->host);
@@ -35,7 +47,9 @@ static json_t *strong_json(const struct exchange *exchange, const struct map_key
     json_t *object = json_object();
     members_put(object, "name", json_string(keyspace->name));
     members_put_number(object, "id", keyspace->id);
+    database_field_put(object, keyspace->database);
     members_put(object, "mode", json_string("strong"));
+    members_put(object, "primary", node_to_json(common_primary(held)));
     members_put(object, "strategy", json_string(strategy_name(keyspace->strategy)));
     members_put_number(object, "replication_factor", keyspace->replication_factor);
     members_put_number(object, "min_in_sync", keyspace->min_in_sync);
@@ -55,6 +69,7 @@ static json_t *optimistic_json(const struct optimistic_keyspace *optimistic, con
     json_t *object = json_object();
     members_put(object, "name", json_string(name));
     members_put_number(object, "id", optimistic->id);
+    database_field_put(object, optimistic->database);
     members_put(object, "mode", json_string("optimistic"));
     members_put(object, "primary", node_to_json(optimistic->primary));
     members_put_number(object, "primary_epoch", optimistic->primary_epoch);
@@ -126,9 +141,11 @@ void handle_keyspace(struct exchange *exchange)
 static void succeed(struct exchange *exchange, unsigned status, const char *message)
 {
     const char *name = exchange->change.name;
+    const struct cluster_map *map = host_map(exchange->front->host);
     // An optimistic keyspace has no copies to count: every peer that wants one has one.
-    const struct map_keyspace *strong =
-        cluster_map_keyspace_named(host_map(exchange->front->host), slice_of_text(name));
+    const struct map_keyspace *strong = cluster_map_keyspace_named(map, slice_of_text(name));
+    const struct optimistic_keyspace *optimistic =
+        cluster_map_optimistic_named(map, slice_of_text(name));
     struct buf text;
     buf_init(&text, ERRMSG_BYTES_MAX);
     buf_append_format(&text, "%s%s", message, strong != NULL ? ": " : "");
@@ -141,6 +158,9 @@ static void succeed(struct exchange *exchange, unsigned status, const char *mess
     members_put(answer, "name", json_string(name));
     if (strong != NULL)
         replica_counts_put(answer, strong);
+    if (strong != NULL || optimistic != NULL)
+        database_field_put(answer,
+                           strong != NULL ? strong->keyspace.database : optimistic->database);
     buf_release(&text);
     exchange_answer(exchange, status, answer);
 }
@@ -158,6 +178,31 @@ static void respond_create(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
     else
         succeed(exchange, 201, "keyspace created");
+}
+
+static void create_after_raise(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK) {
+        exchange_fail_reply(exchange, reply);
+        return;
+    }
+    exchange->change = exchange->change_next;
+    exchange_ask(exchange, &(struct request){.kind = REQUEST_CHANGE, .change = &exchange->change},
+                 respond_create);
+}
+
+// Requests the creation in `exchange->change`. It raises the next keyspace ID first, if necessary.
+static void ask_creation(struct exchange *exchange, const struct cluster_map *map)
+{
+    struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
+    uint32_t least_id = database_field_least_id(map, &exchange->change);
+    if (map->next_keyspace_id >= least_id) {
+        exchange_ask(exchange, &request, respond_create);
+        return;
+    }
+    exchange->change_next = exchange->change;
+    exchange->change = (struct change){.kind = CHANGE_COUNTERS, .next_keyspace_id = least_id};
+    exchange_ask(exchange, &request, create_after_raise);
 }
 
 // How many replicas a slot can have at most.
@@ -201,8 +246,8 @@ static bool take_strong(struct exchange *exchange, const json_t *fields,
                         const struct cluster_map *map, struct change *change)
 {
     static const char *const names[] = {
-        "name",        "mode",      "strategy",        "replication_factor",
-        "min_in_sync", "primaries", OPTION_FIELD_NAMES};
+        "name",        "mode",      "strategy",     "replication_factor",
+        "min_in_sync", "primaries", DATABASE_FIELD, OPTION_FIELD_NAMES};
     *change = (struct change){.kind = CHANGE_KEYSPACE_CREATE,
                               .strategy = STRATEGY_FULL,
                               .replication_factor = REPLICATION_FACTOR_DEFAULT,
@@ -273,10 +318,10 @@ void handle_keyspace_create(struct exchange *exchange)
         goto done;
     if (!(optimistic ? take_optimistic(exchange, fields, change)
                      : take_strong(exchange, fields, map, change)) ||
-        !is_free(exchange, map, change->name))
+        !is_free(exchange, map, change->name) ||
+        !database_field_take(exchange, fields, map, change))
         goto done;
-    struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
-    exchange_ask(exchange, &request, respond_create);
+    ask_creation(exchange, map);
 done:
     json_decref(fields);
 }
@@ -352,6 +397,34 @@ static bool take_changes(struct exchange *exchange, const json_t *fields,
     return false;
 }
 
+static void respond_renumbering(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK) {
+        exchange_fail_reply(exchange, reply);
+        return;
+    }
+    log_line(LOG_INFO, "keyspace \"%s\" was made database %" PRIu32 " by \"%s\"",
+             exchange->change.name, exchange->change.database.value,
+             access_name(&exchange->access));
+    succeed(exchange, 200, "keyspace changed");
+}
+
+static void renumber(struct exchange *exchange, const json_t *fields, const struct named *named)
+{
+    const struct cluster_map *map = host_map(exchange->front->host);
+    struct change *change = &exchange->change;
+    uint32_t id = named->strong != NULL ? named->strong->keyspace.id : named->optimistic->id;
+    *change = (struct change){.kind = CHANGE_DATABASE, .keyspace = id};
+    snprintf(change->name, sizeof change->name, "%s", cluster_map_keyspace_name(map, id));
+    if (json_object_size(fields) > 1)
+        exchange_fail(exchange, 400, "invalid",
+                      "the database number cannot change together with other settings; change it "
+                      "separately");
+    else if (database_field_take(exchange, fields, map, change))
+        exchange_ask(exchange, &(struct request){.kind = REQUEST_CHANGE, .change = change},
+                     respond_renumbering);
+}
+
 void handle_keyspace_change(struct exchange *exchange)
 {
     struct change placement;
@@ -360,6 +433,10 @@ void handle_keyspace_change(struct exchange *exchange)
     json_t *fields = placement_fields_parse(exchange);
     if (fields == NULL || !target_named(exchange, exchange->rest, &named))
         goto done;
+    if (members_have(fields, DATABASE_FIELD)) {
+        renumber(exchange, fields, &named);
+        goto done;
+    }
     if (named.optimistic != NULL) {
         exchange_fail(
             exchange, 409, "illegal",

@@ -1,5 +1,6 @@
 #include "front/http/admin/optimistic_fields.h"
 
+#include "front/http/admin/database_field.h"
 #include "json/members.h"
 
 #include <errno.h>
@@ -57,7 +58,7 @@ bool optimistic_take_mode(struct exchange *exchange, const json_t *fields, bool 
 static bool refuse_others(struct exchange *exchange, const json_t *fields)
 {
     static const char *const strong[] = {"strategy", "replication_factor", "min_in_sync"};
-    const char *known[3 + FLAG_COUNT + PACE_COUNT] = {"name", "mode", RUMOR_K};
+    const char *known[4 + FLAG_COUNT + PACE_COUNT] = {"name", "mode", DATABASE_FIELD, RUMOR_K};
     struct errmsg problem;
     for (size_t i = 0; i < sizeof strong / sizeof strong[0]; i++) {
         if (!members_have(fields, strong[i]))
@@ -69,9 +70,9 @@ static bool refuse_others(struct exchange *exchange, const json_t *fields)
         return false;
     }
     for (size_t i = 0; i < FLAG_COUNT; i++)
-        known[3 + i] = FLAGS[i].name;
+        known[4 + i] = FLAGS[i].name;
     for (size_t i = 0; i < PACE_COUNT; i++)
-        known[3 + FLAG_COUNT + i] = PACES[i].name;
+        known[4 + FLAG_COUNT + i] = PACES[i].name;
     return members_only(fields, known, sizeof known / sizeof known[0], &problem) == ERR_OK ||
            fail(exchange, &problem);
 }

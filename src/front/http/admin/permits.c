@@ -22,20 +22,12 @@ enum { SECRET_BYTES = 20, TOKEN_TEXT_BYTES = sizeof ACCESS_TOKEN_START + 2 * SEC
 
 // --- listing
 
-// Returns the name of the keyspace with this id, or NULL if the keyspace was deleted.
-static const char *keyspace_name(const struct cluster_map *map, uint32_t id)
-{
-    const struct map_keyspace *strong = cluster_map_keyspace(map, id);
-    const struct optimistic_keyspace *optimistic = cluster_map_optimistic(map, id);
-    return strong != NULL ? strong->keyspace.name : optimistic != NULL ? optimistic->name : NULL;
-}
-
 void permits_put_scope(json_t *object, const struct cluster_map *map, const struct permit *permit)
 {
     if (permit->keyspace_count > 0) {
         json_t *names = json_array();
         for (unsigned i = 0; i < permit->keyspace_count; i++) {
-            const char *name = keyspace_name(map, permit->keyspaces[i]);
+            const char *name = cluster_map_keyspace_name(map, permit->keyspaces[i]);
             if (name != NULL)
                 members_append(names, json_string(name));
         }

@@ -94,7 +94,7 @@ static void get_databases(const struct client *client, struct buf *out)
     const struct cluster_map *map = host_map(client->resp->host);
     uint32_t count = client->resp->settings.databases;
     if (count == 0)
-        count = map == NULL ? DATABASES_BUILT_IN : database_count(map);
+        count = map == NULL ? DATABASES_DEFAULT : database_count(map);
     buf_append_format(out, "%" PRIu32, count);
 }
 

@@ -198,11 +198,22 @@ static void handle_reset(struct client *client)
     writer_status(&client->out, "RESET");
 }
 
+// The setting `databases` does not hide the keyspaces that were created by name.
+static bool is_database_in_range(const struct resp *resp, int64_t number, struct database *out)
+{
+    uint32_t limit = resp->settings.databases;
+    if (number <= 0 || number > DATABASE_NUMBER_MAX)
+        return number == 0;
+    bool exists = database_find(resp->host, (uint32_t)number, out);
+    if (limit > 0 && number < DATABASE_NAMED_FIRST)
+        return number < limit;
+    return exists || number < DATABASES_DEFAULT;
+}
+
 static void handle_select(struct client *client)
 {
     const struct host *host = client->resp->host;
     struct database database = {.is_here = true};
-    uint32_t limit = client->resp->settings.databases;
     int64_t number = 0;
     // SELECT 0 must succeed even while the node is starting, because clients send it on connect.
     if (!integer_read(client_argument(client, 1), &number)) {
@@ -211,9 +222,7 @@ static void handle_select(struct client *client)
         writer_error(&client->out, "ERR SELECT is not allowed in cluster mode");
     } else if (number != 0 && host_map(host) == NULL) {
         writer_error(&client->out, "LOADING this node has not joined a cluster yet");
-    } else if (number < 0 || number > UINT32_MAX || (limit > 0 && number >= limit) ||
-               (number != 0 && !database_find(host, (uint32_t)number, &database) &&
-                number >= DATABASES_BUILT_IN)) {
+    } else if (!is_database_in_range(client->resp, number, &database)) {
         writer_error(&client->out, "ERR DB index is out of range");
     } else if (!database.is_here) {
         writer_error(&client->out,

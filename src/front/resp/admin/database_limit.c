@@ -94,7 +94,7 @@ static const struct map_keyspace *find_built_in(const struct cluster_map *map, u
 static bool request_defaults(struct resp *resp, bool may_request)
 {
     bool is_unfinished = false;
-    for (uint32_t number = 0; number < DATABASES_BUILT_IN; number++) {
+    for (uint32_t number = 0; number < resp_built_in_databases(resp); number++) {
         const struct map_keyspace *found = find_built_in(host_map(resp->host), number);
         if (found == NULL)
             continue;
@@ -115,7 +115,7 @@ static bool request_defaults(struct resp *resp, bool may_request)
 
 static void report_kept_choices(const struct resp *resp)
 {
-    for (uint32_t number = 0; number < DATABASES_BUILT_IN; number++) {
+    for (uint32_t number = 0; number < resp_built_in_databases(resp); number++) {
         const struct map_keyspace *found = find_built_in(host_map(resp->host), number);
         if (found == NULL)
             continue;

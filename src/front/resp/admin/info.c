@@ -260,11 +260,12 @@ static bool add_life(void *context, struct slice name, struct slice value)
     return lives->count < lives->most && ++lives->visits < EXPIRIES_SEEN_MAX;
 }
 
-static void append_count(struct buf *out, const struct resp *resp, const struct database *database)
+static void append_count(struct buf *out, const struct resp *resp,
+                         const struct database_entry *database, const struct database_size *size)
 {
     const struct strong *strong = host_strong(resp->host);
-    uint64_t keys = resp->key_counts[database->number];
-    uint64_t expiring = resp->expiring_counts[database->number];
+    uint64_t keys = size->keys;
+    uint64_t expiring = size->expiring;
     struct lives lives = {.now_ms = resp_utc_ms(resp),
                           .most = keys < EXPIRIES_SEEN_MAX ? keys : EXPIRIES_SEEN_MAX};
     buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database->number, keys);
@@ -278,25 +279,40 @@ static void append_count(struct buf *out, const struct resp *resp, const struct 
                       lives.count == 0 ? 0 : lives.left_ms / lives.count);
 }
 
-// Looks up database `number`. Returns false if a lower number selects the same keyspace, so that
-// INFO lists each keyspace only once.
-static bool find_listed(const struct host *host, uint32_t number, struct database *out)
+static void list_databases(const struct resp *resp, struct database_list *out)
 {
-    return database_find(host, number, out) && out->number == number;
+    out->count = 0;
+    if (host_map(resp->host) != NULL)
+        database_list(host_map(resp->host), out);
+}
+
+static struct database_size *size_of_database(struct resp *resp, uint32_t keyspace)
+{
+    return database_sizes_get(&resp->database_sizes, host_map(resp->host), keyspace);
 }
 
 static void info_keyspace(struct buf *out, const struct client *client)
 {
-    const struct resp *resp = client->resp;
+    struct database_list list;
+    list_databases(client->resp, &list);
+    for (unsigned i = 0; i < list.count; i++) {
+        const struct database_entry *database = &list.entries[i];
+        const struct database_size *size = size_of_database(client->resp, database->keyspace);
+        if (size->keys > 0 && access_has_all_of(&client->access, database->keyspace))
+            append_count(out, client->resp, database, size);
+    }
+}
+
+// Tools search the reply of INFO for "db<number>:", so this is not a default section.
+static void info_databases(struct buf *out, const struct client *client)
+{
+    struct database_list list;
     struct database database;
-    uint32_t end = host_map(resp->host) == NULL ? 0 : database_count(host_map(resp->host));
-    for (uint32_t i = 0; i < end && i < DATABASES_COUNTED; i++)
-        if (resp->key_counts[i] > 0 && find_listed(resp->host, i, &database) &&
-            access_has_all_of(&client->access, database.keyspace))
-            append_count(out, resp, &database);
-    for (uint32_t i = 0; i < end; i++)
-        if (find_listed(resp->host, i, &database))
-            buf_append_format(out, "keyspace_of_db%" PRIu32 ":%s\r\n", i, database.name);
+    list_databases(client->resp, &list);
+    for (unsigned i = 0; i < list.count; i++)
+        if (database_of_keyspace(client->resp->host, list.entries[i].keyspace, &database))
+            buf_append_format(out, "keyspace_of_db%" PRIu32 ":%s\r\n", database.number,
+                              database.name);
 }
 
 static const struct {
@@ -315,6 +331,7 @@ static const struct {
     {"errorstats", "Errorstats", info_errorstats},
     {"latencystats", "Latencystats", info_latencystats},
     {"cluster", "Cluster", info_cluster},
+    {"databases", "Databases", info_databases},
     {"keyspace", "Keyspace", info_keyspace},
     {"sentinel", "Sentinel", info_sentinel},
 };
@@ -325,8 +342,9 @@ static unsigned sections_named(struct slice word)
 {
     unsigned chosen = 0;
     for (unsigned i = 0; i < SECTIONS; i++) {
-        bool is_default =
-            sections[i].append != info_commandstats && sections[i].append != info_latencystats;
+        bool is_default = sections[i].append != info_commandstats &&
+                          sections[i].append != info_latencystats &&
+                          sections[i].append != info_databases;
         if (argument_is(word, sections[i].name) || argument_is(word, "all") ||
             argument_is(word, "everything") || (is_default && argument_is(word, "default")))
             chosen |= 1u << i;
@@ -358,72 +376,97 @@ static struct buf format_sections(const struct client *client, unsigned chosen)
     return text;
 }
 
-static void answer(struct client *client)
-{
-    struct buf text = format_sections(client, sections_asked(client));
-    writer_report(&client->out, buf_slice(&text));
-    buf_release(&text);
-}
-
-// Updates the cached key counts of the database with the number `place` from one replica's
-// counters. If that replica stores only some of the hash slots, the counts are extrapolated to all
-// slots.
-static void take_counters(struct resp *resp, unsigned place, const struct counted *counted)
+// If the replica stores only some of the hash slots, the counts are extrapolated to all slots.
+static void take_counters(struct database_size *size, const struct counted *counted)
 {
     unsigned slots = SLOTS - slot_set_count(&counted->rest);
     if (slots == 0)
         return;
-    resp_count_keys(resp, place, counted->keys * SLOTS / slots);
-    resp->expiring_counts[place] = counted->expiring * SLOTS / slots;
+    size->keys = counted->keys * SLOTS / slots;
+    size->expiring = counted->expiring * SLOTS / slots;
 }
 
-// For a database without key counters, updates the cached key count from the first page of a key
-// listing. `place` is the database number. If that page is the only one, its count is exact and
-// replaces the cached count. Otherwise its count is a lower bound, and can only raise the cached
-// count. INFO requests such a page only for the first CLIENT_ASKED_MAX databases.
+// A database without key counters replies with the first page of a key listing. If that page is the
+// only one, its count is exact and replaces the cached count. Otherwise its count is a lower bound,
+// and can only raise the cached count.
 static void respond_keys(struct client *client, unsigned place, const struct reply *reply)
 {
+    struct database_size *size =
+        &client->resp->database_sizes.entries[client->task.counted + place];
     struct cursor in = cursor_of(reply->entries);
     struct list_entry entry;
     struct counted counted;
     uint64_t count = 0;
     if (key_count_decode(reply, &counted)) {
-        take_counters(client->resp, place, &counted);
+        take_counters(size, &counted);
         return;
     }
     while (reply->error == ERR_OK && list_entry_next(&in, &entry))
         count++;
-    if (reply->error == ERR_OK &&
-        (reply->cursor.slot == SLOTS || count > client->resp->key_counts[place]))
-        resp_count_keys(client->resp, place, count);
+    if (reply->error == ERR_OK && (reply->cursor.slot == SLOTS || count > size->keys))
+        size->keys = count;
 }
 
-static void refresh_key_counts(struct client *client, unsigned chosen)
+// Refreshes up to CLIENT_ASKED_MAX cached counts, from the index `client->task.counted` on.
+static void ask_for_key_counts(struct client *client)
 {
-    const struct host *host = client->resp->host;
+    const struct database_sizes *sizes = &client->resp->database_sizes;
     struct request request = {.kind = REQUEST_LIST, .list.limit = KEYS_SEEN_MAX};
     struct database database;
     struct slot_set all;
-    memset(&all, 0xff, sizeof all);
-    if ((chosen & sections_named(slice_of_text("keyspace"))) == 0 ||
-        client->port == PORT_SENTINEL || !host_is_serving(host))
-        return;
-    for (uint32_t i = 0; i < CLIENT_ASKED_MAX; i++) {
-        if (!find_listed(host, i, &database) ||
-            !access_has_all_of(&client->access, database.keyspace))
+    slot_set_fill(&all);
+    for (unsigned i = 0; i < CLIENT_ASKED_MAX && client->task.counted + i < sizes->count; i++) {
+        request.keyspace = sizes->entries[client->task.counted + i].keyspace;
+        if (!database_of_keyspace(client->resp->host, request.keyspace, &database) ||
+            !access_has_all_of(&client->access, request.keyspace))
             continue;
-        request.keyspace = database.keyspace;
-        if (key_count_is_possible(client, database.keyspace))
-            key_count_ask(client, i, database.keyspace, &all, respond_keys);
+        if (key_count_is_possible(client, request.keyspace))
+            key_count_ask(client, i, request.keyspace, &all, respond_keys);
         else if (database.is_here)
             client_ask(client, i, &request, respond_keys);
     }
 }
 
+// Starts the first round of requests, if the reply needs the counts. `step` follows each round, and
+// begins with continues_counting.
+static void refresh_key_counts(struct client *client, unsigned chosen, client_step *step)
+{
+    struct database_list list;
+    client_then(client, step);
+    client->task.counted = DATABASES_MAX;
+    if ((chosen & sections_named(slice_of_text("keyspace"))) == 0 ||
+        client->port == PORT_SENTINEL || !host_is_serving(client->resp->host))
+        return;
+    list_databases(client->resp, &list);
+    for (unsigned i = 0; i < list.count; i++)
+        (void)size_of_database(client->resp, list.entries[i].keyspace); // adds a missing entry
+    client->task.counted = 0;
+    ask_for_key_counts(client);
+}
+
+// Starts the next round of requests, and returns false if none is left.
+static bool continues_counting(struct client *client, client_step *step)
+{
+    client->task.counted += CLIENT_ASKED_MAX;
+    if (client->task.counted >= client->resp->database_sizes.count)
+        return false;
+    client_then(client, step);
+    ask_for_key_counts(client);
+    return true;
+}
+
+static void answer(struct client *client)
+{
+    if (continues_counting(client, answer))
+        return;
+    struct buf text = format_sections(client, sections_asked(client));
+    writer_report(&client->out, buf_slice(&text));
+    buf_release(&text);
+}
+
 static void handle_info(struct client *client)
 {
-    client_then(client, answer);
-    refresh_key_counts(client, sections_asked(client));
+    refresh_key_counts(client, sections_asked(client), answer);
 }
 
 // --- INFO in scripts
@@ -440,6 +483,8 @@ static unsigned sections_missing(const struct batch *batch)
 
 static void attach(struct client *client)
 {
+    if (continues_counting(client, attach))
+        return;
     struct buf text = format_sections(client, sections_missing(client->batch));
     batch_attach(client->batch, buf_slice(&text));
     buf_release(&text);
@@ -449,8 +494,7 @@ bool info_supply(struct client *client)
 {
     if (!slice_begins(buf_slice(&client->batch->missing), slice_of_text(SCRIPT_INFO_QUERY)))
         return false;
-    client_then(client, attach);
-    refresh_key_counts(client, sections_missing(client->batch));
+    refresh_key_counts(client, sections_missing(client->batch), attach);
     return true;
 }
 

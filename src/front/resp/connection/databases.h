@@ -9,11 +9,12 @@
 // (new_database.h).
 #define KEYSPACE_NOT_CREATED UINT32_MAX
 
-// INFO caches key counts only for databases below this number.
-#define DATABASES_COUNTED 128u
+// A placeholder keyspace ID for a database whose keyspace was deleted or has another number now,
+// and which is not created on demand.
+#define KEYSPACE_GONE (UINT32_MAX - 1)
 
 struct database {
-    uint32_t number; // the lowest database number that selects this keyspace
+    uint32_t number;
     uint32_t keyspace;
     const char *name; // points into the cluster map
     bool is_here;     // this node can serve the keyspace

@@ -1,4 +1,4 @@
-// Databases 0 to 15 can always be selected, but a database's keyspace is created only on first use
+// A built-in database can always be selected, but its keyspace is created only on first use
 // (model/database.h). This module answers reads of such a database as if it were empty.
 #ifndef BRUSIO_FRONT_RESP_CONNECTION_EMPTY_DATABASE_H
 #define BRUSIO_FRONT_RESP_CONNECTION_EMPTY_DATABASE_H

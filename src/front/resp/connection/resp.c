@@ -4,10 +4,10 @@
 
 enum { THROUGHPUT_INTERVAL_US = 1000 * 1000, SPARE_BYTES_MAX = 64 << 10 };
 
-void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count)
+uint32_t resp_built_in_databases(const struct resp *resp)
 {
-    if (database < DATABASES_COUNTED)
-        resp->key_counts[database] = count;
+    uint32_t setting = resp->settings.databases;
+    return setting > DATABASES_DEFAULT ? setting : DATABASES_DEFAULT;
 }
 
 void resp_update_throughput(struct resp *resp)

@@ -78,9 +78,8 @@ static bool stores_optimistic_database(const struct resp *resp)
 {
     const struct cluster_map *map = host_map(resp->host);
     struct database database;
-    for (uint32_t i = 0; i < database_count(map); i++)
-        if (database_find(resp->host, i, &database) && database.is_here &&
-            keyspace_mode(map, database.keyspace) == MODE_OPTIMISTIC)
+    for (unsigned i = 0; i < map->optimistic_count; i++)
+        if (database_of_keyspace(resp->host, map->optimistic[i].id, &database) && database.is_here)
             return true;
     return false;
 }

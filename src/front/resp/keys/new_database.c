@@ -31,13 +31,14 @@ static void respond_change(struct client *client, unsigned place, const struct r
     creation->error = reply->error;
 }
 
-// Returns the next cluster map change that is needed to create database `number`. Keyspace IDs also
-// serve as database numbers, so the ID counter is first raised above the built-in database numbers.
+// Returns the next cluster map change that is needed to create database `number`. Members and
+// command lines below LEVEL_0_8 take an ID below DATABASES_DEFAULT for a database number, so the ID
+// counter is raised first.
 static struct change next_change(const struct resp *resp, uint32_t number)
 {
     const struct cluster_map *map = host_map(resp->host);
-    if (map->next_keyspace_id < DATABASES_BUILT_IN)
-        return (struct change){.kind = CHANGE_COUNTERS, .next_keyspace_id = DATABASES_BUILT_IN};
+    if (map->next_keyspace_id < DATABASES_DEFAULT)
+        return (struct change){.kind = CHANGE_COUNTERS, .next_keyspace_id = DATABASES_DEFAULT};
     const struct keyspace *model = &cluster_map_keyspace(map, 0)->keyspace;
     struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
                             .strategy = model->strategy,
@@ -51,14 +52,18 @@ static struct change next_change(const struct resp *resp, uint32_t number)
     keyspace_options_set(&change.options, &model->options, change.sets_options);
     keyspace_options_set(&change.options, &resp->limits.options, resp->limits.given);
     change.sets_options |= resp->limits.given;
-    struct slice name = database_keyspace_name(number);
-    memcpy(change.name, name.bytes, name.length);
+    database_keyspace_name(number, change.name);
+    if (number >= DATABASES_DEFAULT || cluster_map_speaks(map, LEVEL_0_8))
+        change.database = (struct database_number){.is_set = true, .value = number};
     return change;
 }
 
 static void refuse(struct client *client, enum err error)
 {
-    const char *reason = error == ERR_EXISTS      ? "another keyspace already has that name"
+    const char *reason = error == ERR_EXISTS
+                             ? "a keyspace with another number has that name; renumber it with "
+                               "'brusio keyspaces change --database'"
+                         : error == ERR_NOT_YET   ? err_sentence(error)
                          : error == ERR_TOO_LARGE ? "the cluster has too many keyspaces"
                                                   : NULL;
     // Treat this as a failed write, so that the writes pipelined behind it fail too.

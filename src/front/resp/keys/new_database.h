@@ -1,5 +1,5 @@
-// Creates the keyspace for a database with a number below 16 (model/database.h) when a command
-// first needs it. The new keyspace gets the settings of the keyspace `default`. Until then, the
+// Creates the keyspace for a database below resp_built_in_databases when a command first
+// needs it. The new keyspace gets the settings of the keyspace `default`. Until then, the
 // database reads as empty (empty_database.h).
 #ifndef BRUSIO_FRONT_RESP_KEYS_NEW_DATABASE_H
 #define BRUSIO_FRONT_RESP_KEYS_NEW_DATABASE_H

@@ -116,9 +116,11 @@ static void answer_all(struct client *client)
 {
     struct walk *walk = client->task.work;
     if (walk->counts) {
-        if (!client_finds_nodes(client) && !walk->is_one_slot &&
-            access_has_all_of(&client->access, client_keyspace_id(client)))
-            resp_count_keys(client->resp, client->database, walk->count);
+        const struct cluster_map *map = host_map(client->resp->host);
+        uint32_t keyspace = client_keyspace_id(client);
+        if (!client_finds_nodes(client) && !walk->is_one_slot && map != NULL &&
+            database_is_possible(map, keyspace) && access_has_all_of(&client->access, keyspace))
+            database_sizes_get(&client->resp->database_sizes, map, keyspace)->keys = walk->count;
         writer_integer(&client->out, (int64_t)walk->count);
         return;
     }

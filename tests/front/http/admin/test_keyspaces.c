@@ -9,7 +9,8 @@ TEST_WITH(test_keyspaces__are_listed, testbed_setup, testbed_teardown)
     assert_int_equal(testbed_ask(t, "GET /v1/keyspaces", "", NULL), 200);
     assert_non_null(
         strstr(t->body,
-               "{\"name\":\"default\",\"id\":1,\"mode\":\"strong\",\"strategy\":\"full\","
+               "{\"name\":\"default\",\"id\":1,\"database\":null,\"mode\":\"strong\","
+               "\"primary\":2,\"strategy\":\"full\","
                "\"replication_factor\":2,\"min_in_sync\":1,\"min_in_sync_auto\":false,"
                "\"primaries\":\"spread\",\"copies\":3,"
                "\"copies_held\":2,\"shards\":1,\"scattered\":false,\"size_bytes\":null,"
@@ -35,13 +36,15 @@ TEST_WITH(test_keyspaces__are_listed_with_optimistic_ones, testbed_setup, testbe
     t->host.map.optimistic[0].secret = 0x1234567890abcdef;
     assert_int_equal(testbed_ask(t, "GET /v1/keyspaces", "", NULL), 200);
     snprintf(wanted, sizeof wanted,
-             "},{\"name\":\"diary\",\"id\":3,\"mode\":\"optimistic\",\"primary\":2,"
+             "},{\"name\":\"diary\",\"id\":3,\"database\":null,\"mode\":\"optimistic\","
+             "\"primary\":2,"
              "\"primary_epoch\":7,\"family\":false,\"first_wins\":false,\"paused\":false,"
              "\"signed\":false,%s},{\"name\":\"team\"",
              settings);
     assert_non_null(strstr(t->body, wanted));
     snprintf(wanted, sizeof wanted,
-             "\"name\":\"secrets\",\"id\":5,\"mode\":\"optimistic\",\"primary\":null,"
+             "\"name\":\"secrets\",\"id\":5,\"database\":null,\"mode\":\"optimistic\","
+             "\"primary\":null,"
              "\"primary_epoch\":7,\"family\":false,\"first_wins\":false,\"paused\":false,"
              "\"signed\":true,%s}]}",
              settings);
@@ -162,7 +165,8 @@ TEST_WITH(test_keyspaces__are_changed, testbed_setup, testbed_teardown)
                         "{\"status\":\"success\",\"moves_left\":16384,\"message\":\"keyspace "
                         "changed: each key will have 3 copies (the current minimum is 2); the "
                         "move is still running: /v1/nodes shows its "
-                        "progress\",\"name\":\"default\",\"copies\":3,\"copies_held\":2}");
+                        "progress\",\"name\":\"default\",\"copies\":3,\"copies_held\":2,"
+                        "\"database\":null}");
     assert_int_equal(t->host.request_count, 5);
     assert_int_equal(t->host.last_change.kind, CHANGE_MIN_IN_SYNC);
     t->host.error = ERR_UNKNOWN;
