@@ -6,7 +6,7 @@
 enum { FIRST_BYTE = 4 };
 
 #define CHANGE_DATABASE_BIT 0x10u // in the byte of the strategy: a database number follows
-#define CHANGE_OPTIONS_BIT 0x20u // in the byte of the strategy: options follow
+#define CHANGE_OPTIONS_BIT 0x20u  // in the byte of the strategy: options follow
 #define PRIMARIES_BIT 0x40u // beside the strategy of a change: it says what the primaries are to be
 #define CHANGE_ONE_PRIMARY_BIT 0x80u // and that there is to be one
 
@@ -60,7 +60,8 @@ enum err change_check(const struct change *change)
 
 enum level change_level(const struct change *change)
 {
-    return change->database.is_set ? LEVEL_0_8 : LEVEL_OLDEST;
+    bool has_password = is_of_permit(change) && change->permit.has_password;
+    return change->database.is_set || has_password ? LEVEL_0_8 : LEVEL_OLDEST;
 }
 
 void change_encode(struct buf *out, const struct change *change)
@@ -116,7 +117,8 @@ static void decode_strategy(struct cursor *in, struct change *out)
         in->failed |= out->sets_options == 0;
         keyspace_options_decode(in, &out->options);
     }
-    strategy &= ~(PRIMARIES_BIT | CHANGE_ONE_PRIMARY_BIT | CHANGE_OPTIONS_BIT | CHANGE_DATABASE_BIT);
+    strategy &=
+        ~(PRIMARIES_BIT | CHANGE_ONE_PRIMARY_BIT | CHANGE_OPTIONS_BIT | CHANGE_DATABASE_BIT);
     in->failed |=
         strategy >= STRATEGY_COUNT || (out->primaries == PRIMARIES_ONE && !out->sets_primaries);
     out->strategy = in->failed ? STRATEGY_FULL : (enum strategy)strategy;

@@ -375,8 +375,7 @@ static bool permit_fits(const struct cluster_map *map, unsigned index)
     const struct permit *permit = &map->permits[index];
     bool fits = permit_is_valid(permit);
     for (unsigned i = 0; i < index; i++)
-        fits = fits && strcmp(map->permits[i].name, permit->name) != 0 &&
-               sha256_compare(&map->permits[i].sum, &permit->sum) != 0;
+        fits = fits && !permit_collides(&map->permits[i], permit);
     return fits;
 }
 

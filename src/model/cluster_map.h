@@ -14,7 +14,7 @@
 //  6. The primary of an optimistic keyspace is a node of the map or NODE_NONE, named in no later
 //     epoch.
 //  7. The level is one that each node knows.
-//  8. Names and sums of permits are unique.
+//  8. Names of permits are unique, and so are the sums of those without a password.
 //  9. A keyspace whose slots are together has one set.
 // 10. Stand-ins are targets, and replaced nodes are members that are not.
 // 11. Replicas that are set aside are members, neither in sync nor joining, and there is no

@@ -3,6 +3,9 @@
 //
 // A permit holds only the SHA-256 hash of the token. The hash is enough to verify a token, but not
 // to reconstruct one.
+//
+// A password token stands for a Redis user. Its secret was chosen and may be weak, so it is valid
+// only on the Redis ports, together with its name. It needs LEVEL_0_8.
 #ifndef BRUSIO_MODEL_PERMIT_H
 #define BRUSIO_MODEL_PERMIT_H
 
@@ -11,7 +14,11 @@
 #include "base/sha256.h"
 #include "model/record.h"
 
-#define PERMIT_NAME_BYTES_MAX 32
+#define PERMIT_NAME_BYTES_MAX 64
+#define PERMIT_RANDOM_NAME_BYTES_MAX 32
+#define PERMIT_DEFAULT_NAME "default"
+#define PERMIT_ANONYMOUS_NAME "Anonymous"
+#define PERMIT_MORE_SUMS_MAX 3
 #define PERMIT_KEYSPACES_MAX 8
 #define PERMIT_PREFIX_BYTES_MAX 128
 #define PERMIT_PUBSUB_BYTES_MAX 128
@@ -19,6 +26,13 @@
 // Every role can read. ROLE_WRITE can also write. ROLE_DRILL can read and run failure drills
 // (`brusio fail` and `brusio recover`). ROLE_ADMIN can do everything.
 enum role { ROLE_NONE, ROLE_READ, ROLE_WRITE, ROLE_DRILL, ROLE_ADMIN, ROLE_COUNT };
+
+#define COMMAND_SET_BITS 512
+
+// Has one bit for each Redis command (redis_format/acl_commands.h). A zeroed set is empty.
+struct command_set {
+    uint8_t bytes[COMMAND_SET_BITS / 8];
+};
 
 struct permit {
     char name[PERMIT_NAME_BYTES_MAX + 1];
@@ -36,7 +50,24 @@ struct permit {
     // Further pub/sub channels of a restricted token, separated by commas. A name that ends in '*'
     // is a prefix.
     char pubsub[PERMIT_PUBSUB_BYTES_MAX + 1];
+
+    // The remaining fields are zero unless this is a password token.
+    bool has_password;
+    bool accepts_any_password; // like a Redis user with `nopass`; `sum` is zero
+    bool has_only_pubsub; // it has no channels but those in `pubsub`, whatever its other limits
+    bool denies_commands; // `denied` is not empty
+    struct command_set denied;
+    uint8_t more_sum_count; // a user has several passwords while one is being replaced
+    struct sha256 more_sums[PERMIT_MORE_SUMS_MAX];
 };
+
+void permit_set_denied(struct permit *permit, const struct command_set *denied);
+
+// Returns whether a cluster cannot have both tokens. Users may share a password.
+bool permit_collides(const struct permit *a, const struct permit *b);
+
+// Returns whether two tokens differ in nothing but their creation times.
+bool permit_is_same(const struct permit *a, const struct permit *b);
 
 // Returns "read", "write", "drill" or "admin".
 const char *role_name(enum role role);
@@ -44,9 +75,14 @@ WARN_UNUSED enum err role_parse(struct slice name, enum role *out);
 
 bool role_includes(enum role role, enum role needed);
 
-// A valid token name has 1 to PERMIT_NAME_BYTES_MAX bytes of a-z, 0-9, '-', '_' and '.', and starts
-// with a letter or digit. "default" is reserved, because it is the root token's Redis user name.
+// A valid token name has 1 to PERMIT_RANDOM_NAME_BYTES_MAX bytes of a-z, 0-9, '-', '_' and '.', and
+// starts with a letter or digit. "default" is reserved, because it is the root token's Redis user
+// name.
 bool permit_name_is_valid(struct slice name);
+
+// The name of a password token has 1 to PERMIT_NAME_BYTES_MAX bytes of letters, digits and
+// "-_.:@+=", starts with a letter, digit or '_', and is not that of clients without a login.
+bool permit_user_name_is_valid(struct slice name);
 
 // Returns whether the token's name and role are valid. An admin token is valid only if it is not
 // restricted to keyspaces or a key prefix.

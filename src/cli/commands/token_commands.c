@@ -1,7 +1,11 @@
 #include "cli/commands/token_commands.h"
 
 #include "base/percent.h"
-#include "model/permit.h"
+#include "cli/client/keyspace_list.h"
+#include "cli/client/token_json.h"
+#include "cli/util/file.h"
+#include "json/members.h"
+#include "model/database.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -33,6 +37,26 @@ static void add_keyspaces(struct grid *grid, const json_t *token)
     buf_release(&text);
 }
 
+static void print_logins(const json_t *tokens)
+{
+    const char *title = "\nPassword tokens, which are valid only on the Redis ports:\n";
+    struct buf text;
+    buf_init(&text, SIZE_MAX);
+    for (size_t i = 0; i < json_array_size(tokens); i++) {
+        const json_t *token = json_array_get(tokens, i);
+        if (!json_is_true(json_object_get(token, "password")))
+            continue;
+        buf_clear(&text);
+        buf_append_format(&text, "%s: ", text_of(token, "name"));
+        token_json_describe(&text, token);
+        fputs(title, stdout);
+        output_printable(stdout, buf_slice(&text));
+        putchar('\n');
+        title = "";
+    }
+    buf_release(&text);
+}
+
 static void print_list(const struct session *session, const json_t *tokens)
 {
     static const char *const titles[] = {"NAME",    "ROLE",    "KEYSPACES", "PREFIX",
@@ -61,6 +85,7 @@ static void print_list(const struct session *session, const json_t *tokens)
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);
+    print_logins(tokens);
 }
 
 enum exit_code tokens_list_command(struct session *session)
@@ -115,9 +140,51 @@ static json_t *request_body(const struct session *session)
 // Prints only the new API token to standard output, so that a script can capture it.
 static void print_created(const json_t *answer)
 {
+    if (!members_have(answer, "token")) {
+        fprintf(stderr, "created the password token %s with the role %s\n", text_of(answer, "name"),
+                text_of(answer, "role"));
+        return;
+    }
     fprintf(stderr, "created a token with the role %s; it is shown only once:\n",
             text_of(answer, "role"));
     printf("%s\n", text_of(answer, "token"));
+}
+
+// Only the hash leaves this process.
+static enum err add_password(json_t *body, const char *path, struct errmsg *detail)
+{
+    char password[SECRET_BYTES_MAX];
+    enum err error = file_read_secret(password, path, detail);
+    if (error != ERR_OK)
+        return error;
+    const struct sha256 sum = sha256_of(slice_of_text(password));
+    members_put(body, "password", json_true());
+    members_put(body, "sha256", token_json_hash(&sum));
+    return ERR_OK;
+}
+
+// A scope such as db3 may name a database that no client has written to yet. The token could not
+// create its keyspace.
+static enum err create_scoped_databases(struct client *client, const json_t *names,
+                                        struct errmsg *detail)
+{
+    struct keyspace_list list;
+    keyspace_list_init(&list);
+    enum err error = names != NULL ? keyspace_list_fetch(&list, client, detail) : ERR_OK;
+    for (size_t i = 0; i < json_array_size(names) && error == ERR_OK; i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        uint32_t number = 0;
+        if (!database_parse_name(name, &number) || keyspace_list_find(&list, name) != NULL)
+            continue;
+        const struct keyspace_entry *holder = keyspace_list_find_database(&list, number);
+        error = holder == NULL ? keyspace_create_database(client, &list, number, detail)
+                               : errmsg_set(detail, ERR_NOT_FOUND,
+                                            "keyspace '%s' does not exist; database %u is the "
+                                            "keyspace '%.64s'",
+                                            name, (unsigned)number, holder->name);
+    }
+    keyspace_list_release(&list);
+    return error;
 }
 
 enum exit_code tokens_create_command(struct session *session)
@@ -127,8 +194,12 @@ enum exit_code tokens_create_command(struct session *session)
     json_t *body = request_body(session);
     if (body == NULL)
         return session_usage(session, "the name and the prefix must be valid UTF-8");
-    enum err e =
-        client_ask_json(&session->client, METHOD_POST, tokens_path, body, &answer, &detail);
+    const char *password_file = session->options.text[OPTION_PASSWORD_FILE];
+    enum err e = password_file != NULL ? add_password(body, password_file, &detail) : ERR_OK;
+    if (e == ERR_OK)
+        e = create_scoped_databases(&session->client, json_object_get(body, "keyspaces"), &detail);
+    if (e == ERR_OK)
+        e = client_ask_json(&session->client, METHOD_POST, tokens_path, body, &answer, &detail);
     json_decref(body);
     if (e != ERR_OK)
         return session_fail(session, e, &detail);

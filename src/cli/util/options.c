@@ -175,6 +175,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                 "write: may also write keys;\n"
                                 "drill: may also run 'brusio fail' and\n"
                                 "'brusio recover'; admin: has full access"),
+    [OPTION_PASSWORD_FILE] = SPEC_TEXT("password-file", "FILE",
+                                       "use the password in FILE instead of a random\n"
+                                       "token; it is valid only on the Redis ports"),
     [OPTION_SCRIPTS] = SPEC_FLAG("scripts", "allow the token to run Lua scripts"),
     [OPTION_NO_FLUSH] = SPEC_FLAG("no-flush", "deny the token FLUSHDB and FLUSHALL"),
     [OPTION_PUBSUB] = SPEC_TEXT("pubsub", "LIST", "allow these Redis channels, such as 'a,b:*'"),
@@ -190,6 +193,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                  "byte-order mark, such as windows-1252"),
     [OPTION_FOLLOW] = SPEC_FLAG("follow", "keep copying the writes of the Redis server"),
     [OPTION_COMPARE] = SPEC_FLAG("compare", "report the differences, and change nothing"),
+    [OPTION_USERS] = SPEC_FLAG("users", "import only the users of a Redis server, an\n"
+                                        "ACL file or a redis.conf"),
     [OPTION_IGNORE] = SPEC_TEXT("ignore", "CODE,...",
                                 "accept the losses or differences that have\n"
                                 "these codes"),

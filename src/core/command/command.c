@@ -4,6 +4,7 @@
 #include "base/integer.h"
 #include "base/text.h"
 #include "core/command/context.h"
+#include "redis_format/acl_commands.h"
 
 enum {
     NAME_BYTES_MAX = 32,
@@ -184,8 +185,19 @@ bool command_is_allowed(const struct command *command, struct arguments argument
     return false;
 }
 
+bool command_passes_rules(const char *name, const struct caller *caller, struct writer *out)
+{
+    if (caller->denied == NULL || !acl_commands_deny(caller->denied, name))
+        return true;
+    writer_error(out, "NOPERM User %.*s has no permissions to run the '%s' command",
+                 (int)caller->name.length, (const char *)caller->name.bytes, name);
+    return false;
+}
+
 static bool is_allowed_in_script(struct call *call, const struct command *command)
 {
+    if (!command_passes_rules(command->name, call->caller, call->out))
+        return false;
     if ((command->flags & SCRIPTED) != 0)
         return call_error(call, "This Redis command is not allowed from script");
     if (command->level > call->txn->setting.level)

@@ -126,6 +126,11 @@ const struct command *command_resolve(const struct command_table *table, struct 
 bool command_is_allowed(const struct command *command, struct arguments arguments,
                         const struct caller *caller, struct writer *out);
 
+// Checks the command rules of a password token, and writes NOPERM to `out` if they forbid the
+// command `name`. Apply it to what a client or a script sends, and not to the commands into which
+// the server translates that.
+bool command_passes_rules(const char *name, const struct caller *caller, struct writer *out);
+
 // Runs a command that command_resolve returned for `call->arguments`, or replies why it may not
 // run. To call a command from a script, copy the script's call and replace `arguments`, `out` and
 // `origin`.

@@ -14,6 +14,9 @@ enum {
     VERSION_MASK = 0x07
 };
 
+// The byte of the role.
+enum { ONLY_PUBSUB = 0x40, DENIES_COMMANDS = 0x20, ROLE_MASK = 0x1f };
+
 // The first byte of a result.
 enum {
     HAS_MESSAGES = 0x80,
@@ -34,12 +37,16 @@ void program_append_header(struct buf *out, const struct program_header *header)
                                  (header->reports_misses ? REPORTS_MISSES : 0) |
                                  (header->caller.denies_flush ? DENIES_FLUSH : 0) |
                                  (header->caller.limits_channels ? LIMITS_CHANNELS : 0)));
-    buf_append_u8(out, (uint8_t)header->caller.role);
+    buf_append_u8(out, (uint8_t)(header->caller.role |
+                                 (header->caller.has_only_pubsub ? ONLY_PUBSUB : 0) |
+                                 (header->caller.denied != NULL ? DENIES_COMMANDS : 0)));
     buf_append_counted(out, header->caller.name);
     buf_append_counted(out, header->caller.prefix);
     buf_append_varint(out, header->caller.database);
     if (header->caller.limits_channels)
         buf_append_counted(out, header->caller.pubsub);
+    if (header->caller.denied != NULL)
+        buf_append(out, header->caller.denied, sizeof *header->caller.denied);
     buf_append_counted(out, header->attachments);
 }
 
@@ -52,12 +59,17 @@ struct program_header program_read_header(struct cursor *in)
                                     .reports_misses = (first & REPORTS_MISSES) != 0,
                                     .reports_reads = (first & REPORTS_READS) != 0,
                                     .reports_writes = (first & REPORTS_WRITES) != 0};
-    header.caller.role = (enum role)cursor_varint_max(in, ROLE_COUNT - 1);
+    unsigned role = (unsigned)cursor_varint_max(in, ONLY_PUBSUB | DENIES_COMMANDS | ROLE_MASK);
+    in->failed |= (role & ROLE_MASK) >= ROLE_COUNT;
+    header.caller.role = in->failed ? ROLE_NONE : (enum role)(role & ROLE_MASK);
+    header.caller.has_only_pubsub = (role & ONLY_PUBSUB) != 0;
     header.caller.name = cursor_counted(in);
     header.caller.prefix = cursor_counted(in);
     header.caller.database = (uint32_t)cursor_varint_max(in, UINT32_MAX);
     if (header.caller.limits_channels)
         header.caller.pubsub = cursor_counted(in);
+    if ((role & DENIES_COMMANDS) != 0)
+        header.caller.denied = (const void *)cursor_bytes(in, sizeof(struct command_set)).bytes;
     header.attachments = cursor_counted(in);
     return header;
 }

@@ -12,7 +12,8 @@ bool published_is_sentinel_channel(struct slice channel)
 bool published_is_in_scope(const struct caller *caller, struct slice channel)
 {
     return (!caller->limits_channels && caller->prefix.length == 0) ||
-           permit_has_channel(caller->prefix, caller->pubsub, channel, false);
+           permit_has_channel(caller->has_only_pubsub ? slice_of(NULL, 0) : caller->prefix,
+                              caller->pubsub, channel, false);
 }
 
 bool published_is_allowed(const struct caller *caller, struct slice channel)

@@ -92,14 +92,18 @@ static bool execute(void *context, const struct script_command *issued, struct s
     const struct command *command = command_resolve(&call->context->table, call->arguments, out);
     if (call_is(call, 0, "info")) {
         writer_rewind(out, 0);
-        if (issued->is_dry_run)
-            writer_integer(out, 1);
-        else if (call->txn->error == ERR_OK)
+        bool is_allowed = command_passes_rules("info", call->caller, out);
+        if (issued->is_dry_run) {
+            writer_rewind(out, 0);
+            writer_integer(out, is_allowed);
+        } else if (is_allowed && call->txn->error == ERR_OK) {
             answer_info(call);
+        }
     } else if (command == NULL) {
         refuse_unresolved(call, issued->is_dry_run);
     } else if (issued->is_dry_run) {
-        bool is_allowed = command_is_allowed(command, call->arguments, call->caller, out);
+        bool is_allowed = command_is_allowed(command, call->arguments, call->caller, out) &&
+                          command_passes_rules(command->name, call->caller, out);
         writer_rewind(out, 0);
         writer_integer(out, is_allowed);
     } else {

@@ -551,7 +551,7 @@ static enum err check_removal(const struct cluster_map *map, const struct map_no
 static bool has_permit(const struct cluster_map *map, const struct permit *permit)
 {
     const struct permit *named = cluster_map_permit_named(map, slice_of_text(permit->name));
-    return named != NULL && sha256_compare(&named->sum, &permit->sum) == 0;
+    return named != NULL && permit_is_same(named, permit);
 }
 
 static enum err check_permit(const struct cluster_map *map, const struct permit *permit)
@@ -560,10 +560,8 @@ static enum err check_permit(const struct cluster_map *map, const struct permit 
         return ERR_INVALID;
     if (has_permit(map, permit))
         return ERR_OK;
-    if (cluster_map_permit_named(map, slice_of_text(permit->name)) != NULL)
-        return ERR_EXISTS;
     for (unsigned i = 0; i < map->permit_count; i++)
-        if (sha256_compare(&map->permits[i].sum, &permit->sum) == 0)
+        if (permit_collides(&map->permits[i], permit))
             return ERR_EXISTS;
     return map->permit_count == PERMITS_MAX ? ERR_TOO_LARGE : ERR_OK;
 }

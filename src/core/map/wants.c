@@ -91,7 +91,7 @@ static bool change_equal(const struct change *a, const struct change *b)
            a->sets_options == b->sets_options && a->database.value == b->database.value &&
            keyspace_options_differences(&a->options, &b->options) == 0 &&
            strcmp(a->name, b->name) == 0 && strcmp(a->optimistic.name, b->optimistic.name) == 0 &&
-           sha256_compare(&a->permit.sum, &b->permit.sum) == 0;
+           permit_is_same(&a->permit, &b->permit);
 }
 
 void wants_add_change(struct wants *wants, const struct change *change)

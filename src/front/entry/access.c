@@ -19,6 +19,11 @@ struct access access_of_permit(const struct cluster_map *map, const struct permi
 }
 
 // Compares SHA-256 hashes in constant time, so that timing does not reveal a token's prefix.
+static bool is_same_sum(const struct sha256 *a, const struct sha256 *b)
+{
+    return token_is(slice_of(a->bytes, SHA256_BYTES), slice_of(b->bytes, SHA256_BYTES));
+}
+
 static const struct permit *find_permit(const struct cluster_map *map, struct slice given)
 {
     if (map->permit_count == 0 || given.length == 0)
@@ -26,8 +31,7 @@ static const struct permit *find_permit(const struct cluster_map *map, struct sl
     struct sha256 sum = sha256_of(given);
     const struct permit *found = NULL;
     for (unsigned i = 0; i < map->permit_count; i++)
-        if (token_is(slice_of(sum.bytes, SHA256_BYTES),
-                     slice_of(map->permits[i].sum.bytes, SHA256_BYTES)))
+        if (is_same_sum(&sum, &map->permits[i].sum) && !map->permits[i].has_password)
             found = &map->permits[i];
     return found;
 }
@@ -49,6 +53,24 @@ enum err access_find(struct slice given, struct slice root, const struct cluster
     return ERR_OK;
 }
 
+enum err access_find_user(struct slice name, struct slice password, const struct cluster_map *map,
+                          struct access *out)
+{
+    if (map == NULL)
+        return ERR_UNAVAILABLE;
+    struct sha256 sum = sha256_of(password);
+    const struct permit *permit = cluster_map_permit_named(map, name);
+    if (permit == NULL || !permit->has_password)
+        return ERR_DENIED;
+    bool matches = permit->accepts_any_password || is_same_sum(&sum, &permit->sum);
+    for (unsigned i = 0; i < permit->more_sum_count; i++)
+        matches |= is_same_sum(&sum, &permit->more_sums[i]);
+    if (!matches)
+        return ERR_DENIED;
+    *out = access_of_permit(map, permit);
+    return ERR_OK;
+}
+
 bool access_is_root(const struct access *access)
 {
     return access->permit.role == ROLE_ADMIN && access->permit.name[0] == '\0';
@@ -59,7 +81,7 @@ bool access_is_valid(struct access *access, const struct cluster_map *map)
     if (access->permit.name[0] == '\0' || map == NULL || map->epoch == access->epoch)
         return true;
     const struct permit *permit = cluster_map_permit_named(map, slice_of_text(access->permit.name));
-    if (permit == NULL || sha256_compare(&permit->sum, &access->permit.sum) != 0)
+    if (permit == NULL || !permit_is_same(permit, &access->permit))
         return false;
     access->epoch = map->epoch;
     return true;
@@ -136,6 +158,6 @@ bool access_has_all_of(const struct access *access, uint32_t keyspace)
 const char *access_name(const struct access *access)
 {
     if (access->is_anonymous)
-        return "Anonymous";
-    return access->permit.name[0] == '\0' ? "default" : access->permit.name;
+        return PERMIT_ANONYMOUS_NAME;
+    return access->permit.name[0] == '\0' ? PERMIT_DEFAULT_NAME : access->permit.name;
 }

@@ -42,6 +42,11 @@ struct access access_of_permit(const struct cluster_map *map, const struct permi
 WARN_UNUSED enum err access_find(struct slice given, struct slice root,
                                  const struct cluster_map *map, struct access *out);
 
+// Authenticates the password token `name`, which access_find never accepts. The caller must limit
+// the rate of attempts. Returns ERR_DENIED, or ERR_UNAVAILABLE if `map` is NULL.
+WARN_UNUSED enum err access_find_user(struct slice name, struct slice password,
+                                      const struct cluster_map *map, struct access *out);
+
 // Whether the client authenticated with the root token.
 bool access_is_root(const struct access *access);
 

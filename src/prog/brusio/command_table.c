@@ -229,7 +229,8 @@ static const struct command files[] = {
                  "brusio export redis://localhost:6379 --replace\n"
                  "brusio export users.csv --prefix user:",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) |
-                OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_RDB) | OPTION_BIT(OPTION_COMPLETE),
+                OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_RDB) |
+                OPTION_BIT(OPTION_COMPLETE),
      .words_min = 1,
      .words_max = 1,
      .connects = true,
@@ -629,11 +630,13 @@ static const struct command tokens[] = {
                "matching keys. Most Redis job queues and lock libraries need --scripts.\n"
                "A restricted token needs --pubsub for channels outside its prefix.\n"
                "The root token remains valid and has full access. Redis clients authenticate\n"
-               "with the token alone, or with NAME and the token.",
-     .examples = "brusio tokens create shop --role write --keyspace orders",
+               "with the token alone, or with NAME and the token. With --password-file, they\n"
+               "need NAME and the password, or only the password if NAME is 'default'.",
+     .examples = "brusio tokens create shop --role write --keyspace orders\n"
+                 "brusio tokens create billing --role write --password-file billing.txt",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_ROLE) |
                 OPTION_BIT(OPTION_SCRIPTS) | OPTION_BIT(OPTION_PUBSUB) |
-                OPTION_BIT(OPTION_NO_FLUSH),
+                OPTION_BIT(OPTION_NO_FLUSH) | OPTION_BIT(OPTION_PASSWORD_FILE),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

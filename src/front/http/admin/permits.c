@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/percent.h"
 #include "base/text.h"
 #include "base/utc_time.h"
 #include "front/http/server/current_map.h"
@@ -12,6 +13,7 @@
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
+#include "redis_format/acl_commands.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -37,6 +39,16 @@ void permits_put_scope(json_t *object, const struct cluster_map *map, const stru
         members_put(object, "prefix", members_new_string("", permit_prefix(permit)));
 }
 
+static json_t *commands_json(const struct permit *permit)
+{
+    struct buf text;
+    buf_init(&text, SIZE_MAX);
+    acl_commands_describe(&text, &permit->denied);
+    json_t *rules = members_new_string("", buf_slice(&text));
+    buf_release(&text);
+    return rules;
+}
+
 static void put_permit(json_t *object, const struct cluster_map *map, const struct permit *permit)
 {
     members_put(object, "name", json_string(permit->name));
@@ -48,17 +60,36 @@ static void put_permit(json_t *object, const struct cluster_map *map, const stru
         members_put(object, "scripts", json_true());
     if (permit->pubsub[0] != '\0')
         members_put(object, "pubsub", json_string(permit->pubsub));
+    if (permit->has_password)
+        members_put(object, "password", json_true());
+    if (permit->accepts_any_password)
+        members_put(object, "nopass", json_true());
+    if (permit->has_only_pubsub)
+        members_put(object, "only_pubsub", json_true());
+    if (permit->denies_commands)
+        members_put(object, "commands", commands_json(permit));
     permits_put_scope(object, map, permit);
 }
 
-static json_t *hash_json(const struct permit *permit)
+static json_t *hash_json(const struct sha256 *sum)
 {
     struct buf text;
     buf_init(&text, (size_t)2 * SHA256_BYTES);
-    text_append_hex(&text, slice_of(permit->sum.bytes, SHA256_BYTES));
+    text_append_hex(&text, slice_of(sum->bytes, SHA256_BYTES));
     json_t *hash = members_new_string("", buf_slice(&text));
     buf_release(&text);
     return hash;
+}
+
+static void put_hashes(json_t *object, const struct permit *permit)
+{
+    members_put(object, "sha256", hash_json(&permit->sum));
+    if (permit->more_sum_count == 0)
+        return;
+    json_t *more = json_array();
+    for (unsigned i = 0; i < permit->more_sum_count; i++)
+        members_append(more, hash_json(&permit->more_sums[i]));
+    members_put(object, "more_sha256", more);
 }
 
 void handle_tokens(struct exchange *exchange)
@@ -73,10 +104,11 @@ void handle_tokens(struct exchange *exchange)
         json_t *object = json_object();
         put_permit(object, map, &map->permits[i]);
         if (with_hashes)
-            members_put(object, "sha256", hash_json(&map->permits[i]));
+            put_hashes(object, &map->permits[i]);
         members_append(tokens, object);
     }
     members_put(answer, "tokens", tokens);
+    members_put(answer, "passwords", json_boolean(cluster_map_speaks(map, LEVEL_0_8)));
     exchange_answer(exchange, 200, answer);
 }
 
@@ -89,7 +121,8 @@ static void respond_make(struct exchange *exchange, const struct reply *reply)
         exchange_fail(exchange, 409, "exists",
                       "cannot create token \"%s\": a token with this name%s already exists; "
                       "revoke it first",
-                      permit->name, exchange->work == NULL ? " or hash" : "");
+                      permit->name,
+                      exchange->work == NULL && !permit->has_password ? " or hash" : "");
         return;
     }
     if (reply->error == ERR_TOO_LARGE) {
@@ -190,7 +223,7 @@ static enum err take_pubsub(const json_t *fields, struct permit *permit, struct 
                           "the pub/sub channels must be a comma-separated list of at most %d "
                           "bytes, with * only at the end of a name",
                           PERMIT_PUBSUB_BYTES_MAX);
-    if (!permit_is_limited(permit))
+    if (!permit_is_limited(permit) && !permit->has_only_pubsub)
         return errmsg_set(problem, ERR_INVALID,
                           "an unrestricted token can use all pub/sub channels; add keyspaces or "
                           "a prefix, or omit the channels");
@@ -215,21 +248,98 @@ static enum err take_imported(const json_t *fields, struct permit *permit, struc
     return ERR_OK;
 }
 
+static enum err take_more_hashes(const json_t *fields, struct permit *permit,
+                                 struct errmsg *problem)
+{
+    const json_t *hashes = json_object_get(fields, "more_sha256");
+    bool is_valid = json_is_array(hashes) && json_array_size(hashes) <= PERMIT_MORE_SUMS_MAX;
+    for (size_t i = 0; is_valid && i < json_array_size(hashes); i++)
+        is_valid = text_read_hex(slice_of_json(json_array_get(hashes, i)),
+                                 permit->more_sums[permit->more_sum_count++].bytes, SHA256_BYTES);
+    return is_valid ? ERR_OK
+                    : errmsg_set(problem, ERR_INVALID,
+                                 "the field \"more_sha256\" must be a list of up to %d hashes",
+                                 PERMIT_MORE_SUMS_MAX);
+}
+
+static enum err take_command_rules(const json_t *fields, struct permit *permit,
+                                   struct errmsg *problem)
+{
+    struct command_set denied;
+    struct slice rules = members_slice(fields, "commands");
+    (void)acl_commands_apply(&denied, slice_of_text("-@all"));
+    if (rules.length == 0 || !acl_commands_apply_all(&denied, rules))
+        return errmsg_set(problem, ERR_INVALID,
+                          "the field \"commands\" must have Redis' rules for commands, such as "
+                          "\"+@all -@dangerous +info\"");
+    permit_set_denied(permit, &denied);
+    return ERR_OK;
+}
+
+// Reads the fields of a password token.
+static enum err take_login(const json_t *fields, struct permit *permit, struct errmsg *problem)
+{
+    enum err error = ERR_OK;
+    if (members_have(fields, "password"))
+        error = members_boolean(fields, "password", &permit->has_password, problem);
+    if (error == ERR_OK && members_have(fields, "nopass"))
+        error = members_boolean(fields, "nopass", &permit->accepts_any_password, problem);
+    if (error == ERR_OK && members_have(fields, "only_pubsub"))
+        error = members_boolean(fields, "only_pubsub", &permit->has_only_pubsub, problem);
+    if (error == ERR_OK && members_have(fields, "more_sha256"))
+        error = take_more_hashes(fields, permit, problem);
+    if (error == ERR_OK && members_have(fields, "commands"))
+        error = take_command_rules(fields, permit, problem);
+    if (error != ERR_OK)
+        return error;
+    if (permit->has_password && !members_have(fields, "sha256"))
+        return errmsg_set(problem, ERR_INVALID,
+                          "a password token needs the password's hash in the field \"sha256\"");
+    if (!permit->has_password && (permit->has_only_pubsub || permit->accepts_any_password ||
+                                  permit->more_sum_count > 0 || members_have(fields, "commands")))
+        return errmsg_set(problem, ERR_INVALID,
+                          "only a password token can have the fields \"commands\", \"nopass\", "
+                          "\"only_pubsub\" and \"more_sha256\"");
+    return ERR_OK;
+}
+
+static enum err take_token_name(const json_t *fields, struct permit *permit, struct errmsg *problem)
+{
+    struct slice name;
+    enum err error = members_text(fields, "name", &name, problem);
+    if (error != ERR_OK)
+        return error;
+    if (permit->has_password && !permit_user_name_is_valid(name))
+        return errmsg_set(problem, ERR_INVALID,
+                          "the name of a password token must have 1 to %d letters, digits and "
+                          "characters from - _ . : @ + =, start with a letter, digit or _, and "
+                          "not be \"" PERMIT_ANONYMOUS_NAME "\"",
+                          PERMIT_NAME_BYTES_MAX);
+    if (permit->accepts_any_password && slice_equal(name, slice_of_text(PERMIT_DEFAULT_NAME)))
+        return errmsg_set(problem, ERR_INVALID,
+                          "the user \"default\" cannot have \"nopass\"; start the nodes with "
+                          "--redis-no-password instead");
+    if (!permit->has_password && !permit_name_is_valid(name))
+        return errmsg_set(problem, ERR_INVALID,
+                          "a token name must have 1 to %d characters from a-z 0-9 - _ ., start "
+                          "with a letter or digit, and not be \"default\"",
+                          PERMIT_RANDOM_NAME_BYTES_MAX);
+    memcpy(permit->name, name.bytes, name.length);
+    return ERR_OK;
+}
+
 static enum err take_permit(const struct cluster_map *map, const json_t *fields,
                             struct permit *permit, struct errmsg *problem)
 {
-    static const char *const known[] = {"name",   "role",   "keyspaces", "prefix",  "scripts",
-                                        "pubsub", "sha256", "made",      "no_flush"};
-    struct slice name;
+    static const char *const known[] = {
+        "name", "role",     "keyspaces", "prefix", "scripts",     "pubsub",   "sha256",
+        "made", "no_flush", "password",  "nopass", "only_pubsub", "commands", "more_sha256"};
     struct slice role;
     enum err error = members_only(fields, known, sizeof known / sizeof *known, problem);
     if (error == ERR_OK)
-        error = members_text(fields, "name", &name, problem);
-    if (error == ERR_OK && !permit_name_is_valid(name))
-        error = errmsg_set(problem, ERR_INVALID,
-                           "a token name must have 1 to %d characters from a-z 0-9 - _ ., start "
-                           "with a letter or digit, and not be \"default\"",
-                           PERMIT_NAME_BYTES_MAX);
+        error = take_login(fields, permit, problem);
+    if (error == ERR_OK)
+        error = take_token_name(fields, permit, problem);
     if (error == ERR_OK)
         error = members_text(fields, "role", &role, problem);
     if (error == ERR_OK && role_parse(role, &permit->role) != ERR_OK)
@@ -248,7 +358,6 @@ static enum err take_permit(const struct cluster_map *map, const json_t *fields,
         error = take_imported(fields, permit, problem);
     if (error != ERR_OK)
         return error;
-    memcpy(permit->name, name.bytes, name.length);
     if (!permit_is_valid(permit))
         return errmsg_set(problem, ERR_INVALID,
                           "an admin token cannot be restricted; omit keyspaces and prefix");
@@ -300,10 +409,14 @@ static void respond_revoke(struct exchange *exchange, const struct reply *reply)
 void handle_token_revoke(struct exchange *exchange)
 {
     const struct cluster_map *map = target_map(exchange);
-    const struct permit *permit =
-        map == NULL ? NULL : cluster_map_permit_named(map, exchange->rest);
+    uint8_t name[PERMIT_NAME_BYTES_MAX];
+    size_t length = 0;
     if (map == NULL)
         return;
+    const struct permit *permit =
+        percent_decode(exchange->rest, name, sizeof name, &length) == ERR_OK
+            ? cluster_map_permit_named(map, slice_of(name, length))
+            : NULL;
     if (permit == NULL) {
         exchange_fail(exchange, 404, "not_found", "no token has this name; see /v1/tokens");
         return;

@@ -19,7 +19,7 @@ enum { ID_DIGITS = 2 * PERSON_ID_BYTES, CREDENTIAL_DIGITS = 16, SETTINGS_PREFIX_
 
 _Static_assert(PERSON_ID_BYTES == ACCESS_PERSON_BYTES, "an access holds a person's id");
 _Static_assert(sizeof HANDLE_START + ID_DIGITS + CREDENTIAL_DIGITS <= PERSONAL_HANDLE_BYTES_MAX &&
-                   PERMIT_NAME_BYTES_MAX < PERSONAL_HANDLE_BYTES_MAX,
+                   PERMIT_RANDOM_NAME_BYTES_MAX < PERSONAL_HANDLE_BYTES_MAX,
                "every handle fits");
 
 // --- tokens and handles
@@ -148,7 +148,7 @@ enum err personal_find_handle(const struct front *front, struct slice handle, st
         return error == ERR_DENIED ? check_revoked(front, credential) : error;
     }
     const struct permit *permit = cluster_map_permit_named(map, handle);
-    if (permit == NULL)
+    if (permit == NULL || permit->has_password)
         return ERR_DENIED;
     *out = access_of_permit(map, permit);
     return ERR_OK;

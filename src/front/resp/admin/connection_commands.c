@@ -41,21 +41,32 @@ static bool admit_anonymously(struct client *client, bool names_user)
     return names_user;
 }
 
+// `name` is the user that the client has named, or "default".
+static enum err find_login(const struct resp *resp, struct slice name, struct slice given,
+                           struct access *out)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    bool is_default = slice_equal(name, slice_of_text(PERMIT_DEFAULT_NAME));
+    enum err error = find_access(resp, given, out);
+    if (error == ERR_OK && (is_default || slice_equal(name, slice_of_text(out->permit.name))))
+        return ERR_OK;
+    return is_default && map == NULL ? error : access_find_user(name, given, map, out);
+}
+
 // Authenticates the client. An address with too many failed logins is throttled, even for the
-// correct root token. A valid named token is still accepted, because named tokens are random and
-// cannot be guessed.
+// correct root token or password. A random named token is still accepted, because it cannot be
+// guessed.
 static bool authenticate(struct client *client, size_t user, size_t password)
 {
     struct slice given = client_argument(client, password);
     struct access access;
-    enum err error = find_access(client->resp, given, &access);
-    bool has_name = user != 0 && !client_argument_is(client, user, "default");
-    bool is_root = error == ERR_OK && access_is_root(&access);
-    if (error == ERR_OK && has_name &&
-        !slice_equal(client_argument(client, user), slice_of_text(access.permit.name)))
-        error = ERR_DENIED;
+    bool has_name = user != 0 && !client_argument_is(client, user, PERMIT_DEFAULT_NAME);
+    struct slice name =
+        has_name ? client_argument(client, user) : slice_of_text(PERMIT_DEFAULT_NAME);
+    enum err error = find_login(client->resp, name, given, &access);
+    bool is_guessable = error == ERR_OK && (access_is_root(&access) || access.permit.has_password);
     uint64_t wait_us = client_login_wait_us(client);
-    if (error == ERR_OK && (wait_us == 0 || !is_root)) {
+    if (error == ERR_OK && (wait_us == 0 || !is_guessable)) {
         client->access = access;
         return true;
     }

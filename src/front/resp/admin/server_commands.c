@@ -1,11 +1,6 @@
-// Server commands: ACL WHOAMI and others that client libraries and tools send.
+// Server commands that client libraries and tools send.
 #include "core/command/help.h"
 #include "front/resp/connection/client.h"
-
-static void acl_whoami(struct client *client)
-{
-    writer_text(&client->out, access_name(&client->access));
-}
 
 // --- features that brusio lacks, which report empty results
 
@@ -18,13 +13,6 @@ static void answer_zero(struct client *client)
 {
     writer_integer(&client->out, 0);
 }
-
-static const struct command acl_subcommands[] = {
-    HELP_SUBCOMMAND("acl"),
-    {"acl|whoami", NULL, 2, DISCOVERY, .serve = acl_whoami, .syntax = "",
-     .summary = "Return the name of the connection's token"},
-    {0},
-};
 
 static const struct command latency_subcommands[] = {
     HELP_SUBCOMMAND("latency"),
@@ -45,9 +33,6 @@ static const struct command module_subcommands[] = {
 };
 
 const struct command node_commands[] = {
-    {"acl", NULL, -2, 0, .syntax = "WHOAMI",
-     .summary = "Identify the connection's token; use `brusio tokens` to manage tokens",
-     .subcommands = acl_subcommands},
     {"latency", NULL, -2, 0, .syntax = "LATEST|HISTORY event|RESET",
      .summary = "Accepted for compatibility; no latency events are recorded",
      .subcommands = latency_subcommands},

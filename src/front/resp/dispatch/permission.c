@@ -3,6 +3,7 @@
 #include "front/resp/connection/client_socket.h"
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/topology/routes.h"
+#include "redis_format/acl_commands.h"
 
 #include <stdio.h>
 
@@ -103,6 +104,8 @@ enum permission permission_check(const struct client *client, const struct comma
         return REFUSED_PORT;
     if (client->port == PORT_SENTINEL && (command->flags & ADMINISTERS) == 0)
         return PERMITTED;
+    if (permit->denies_commands && acl_commands_deny(&permit->denied, command->name))
+        return REFUSED_RULES;
     if (!role_includes(permit->role, command_role(command)))
         return REFUSED_ROLE;
     if ((command->flags & SCRIPTED) != 0 && !permit_allows_scripts(permit))
@@ -125,6 +128,15 @@ static void refuse_role(struct client *client, const struct command *command)
              command->name, role_name(command_role(command)), role_name(caller.role));
     client_log_refusal(client, what);
     (void)command_is_allowed(command, client->arguments, &caller, &client->out);
+}
+
+static void refuse_by_rules(struct client *client, const struct command *command)
+{
+    struct caller caller = client_caller(client);
+    char what[REFUSAL_BYTES];
+    snprintf(what, sizeof what, "the token's rules deny the Redis command %s", command->name);
+    client_log_refusal(client, what);
+    (void)command_passes_rules(command->name, &caller, &client->out);
 }
 
 static void refuse_flush(struct client *client, const struct command *command)
@@ -160,6 +172,9 @@ void permission_refuse(struct client *client, const struct command *command,
             refuse_role(client, command);
         else
             writer_error(&client->out, "NOAUTH Authentication required.");
+        break;
+    case REFUSED_RULES:
+        refuse_by_rules(client, command);
         break;
     case REFUSED_FLUSH:
         refuse_flush(client, command);

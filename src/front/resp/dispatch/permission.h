@@ -13,6 +13,7 @@ enum permission {
     REFUSED_SUBSCRIBER, // the client is in RESP2 subscriber mode
     REFUSED_PORT,       // the Sentinel port does not have the command
     REFUSED_HTTP,       // the command needs a lasting connection
+    REFUSED_RULES,      // the command rules of a password token deny it
     REFUSED_ROLE,
     REFUSED_FLUSH,
     REFUSED_SCRIPTS,

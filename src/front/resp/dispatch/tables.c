@@ -5,6 +5,7 @@
 #include "front/resp/admin/wait_commands.h"
 #include "front/resp/keys/scan_positions.h"
 
+extern const struct command acl_commands[];
 extern const struct command clustering_commands[];
 extern const struct command command_info_commands[];
 extern const struct command config_commands[];
@@ -32,6 +33,7 @@ const struct command_family front_families[] = {
     {"server", flush_commands},
     {"server", info_commands},
     {"server", monitor_commands},
+    {"server", acl_commands},
     {"server", node_commands},
     {"pubsub", pubsub_commands},
     {"generic", random_key_commands},

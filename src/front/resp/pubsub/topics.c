@@ -100,8 +100,9 @@ bool topics_allow(const struct client *client, enum topic_kind kind, struct slic
 {
     const struct permit *permit = &client->access.permit;
     struct slice literal = kind == TOPIC_PATTERN ? glob_prefix(name) : name;
-    return !permit_is_limited(permit) ||
-           permit_has_channel(permit_prefix(permit), slice_of_text(permit->pubsub), literal,
+    struct slice key_prefix = permit->has_only_pubsub ? slice_of(NULL, 0) : permit_prefix(permit);
+    return (!permit_is_limited(permit) && !permit->has_only_pubsub) ||
+           permit_has_channel(key_prefix, slice_of_text(permit->pubsub), literal,
                               literal.length < name.length);
 }
 
@@ -123,6 +124,8 @@ bool topics_allow_subscribing(const struct client *client, enum topic_kind kind,
 {
     if (client->port == PORT_SENTINEL)
         return client->subscriber->bytes + name.length < SENTINEL_SUBSCRIBED_BYTES_MAX;
+    if (client->access.permit.has_only_pubsub)
+        return topics_allow(client, kind, name) || is_for_sentinel(name);
     return topics_allow(client, kind, name) || is_for_sentinel(name) ||
            text_begins(name, NOTICE_START) || slice_equal(name, slice_of_text(TRACKING_CHANNEL));
 }

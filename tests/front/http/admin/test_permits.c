@@ -56,7 +56,8 @@ TEST_WITH(test_permits__are_shown_once, testbed_setup, testbed_teardown)
     assert_string_equal(t->body,
                         "{\"status\":\"success\",\"tokens\":[{\"name\":\"app\",\"role\":\"write\","
                         "\"made\":\"2020-09-13T12:26:40.123Z\","
-                        "\"keyspaces\":[\"default\",\"diary\"],\"prefix\":\"a\"}]}");
+                        "\"keyspaces\":[\"default\",\"diary\"],\"prefix\":\"a\"}],"
+                        "\"passwords\":false}");
     assert_int_equal(ask(t, token, "PUT /v1/kv/default/a1", "x"), 201);
     assert_int_equal(testbed_ask(t, "DELETE /v1/tokens/app", "", NULL), 204);
     assert_int_equal(ask(t, token, "PUT /v1/kv/default/a1", "x"), 401);
