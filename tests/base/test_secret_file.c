@@ -70,6 +70,6 @@ TEST(test_secret_file__rejects_comments_and_headers)
 TEST(test_secret_file__rejects_empty_and_binary_files)
 {
     expect_error(slice_of_text("\r\n "), "empty");
-    expect_error(slice_of_text("\xe4"), "not UTF-8");
+    expect_error(slice_of_text("\xe4"), "not valid UTF-8");
     expect_error(slice_of("ab\0cd", 5), "NUL");
 }
