@@ -105,10 +105,11 @@ enum err option_spec_take(const struct option_spec *spec, const char *value, uin
         if (spec->accepts_minus_one && strcmp(value, "-1") == 0)
             *out = UINT64_MAX;
         else if (!number_parse(value, spec->least, spec->most, out))
-            return errmsg_set(detail, ERR_INVALID,
-                              "--%s must be %sa number from %" PRIu64 " to %" PRIu64 ", not '%s'",
-                              spec->name, spec->accepts_minus_one ? "-1 or " : "", spec->least,
-                              spec->most, value);
+            return errmsg_set(
+                detail, ERR_INVALID,
+                "--%s must be %sa number%s%s from %" PRIu64 " to %" PRIu64 ", not '%s'", spec->name,
+                spec->accepts_minus_one ? "-1 or " : "", spec->unit != NULL ? " of " : "",
+                spec->unit != NULL ? spec->unit : "", spec->least, spec->most, value);
         break;
     case OPTION_KIND_BYTES:
         return take_bytes(spec, value, out, detail);

@@ -30,6 +30,7 @@ struct option_spec {
     uint64_t least;
     uint64_t most;
     bool accepts_minus_one; // of a number: -1 is valid too, and is parsed to UINT64_MAX
+    const char *unit;       // of a number, for messages; or NULL
     // These apply only to the settings of a daemon (settings.h).
     bool is_list;           // the option accepts several values
     bool is_reloaded;       // a new value takes effect without a restart

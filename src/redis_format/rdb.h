@@ -17,6 +17,7 @@ enum rdb_type {
     RDB_HASH = 4,
     RDB_SORTED_SET = 5,
     RDB_MODULE = 7,
+    RDB_HASH_ZIPMAP = 9,
     RDB_LIST_ZIPLIST = 10,
     RDB_SET_INTSET = 11,
     RDB_SORTED_SET_ZIPLIST = 12,
@@ -55,12 +56,16 @@ enum rdb_opcode {
 enum {
     RDB_VERSION_REDIS_5 = 9,
     RDB_VERSION_REDIS_7 = 10,
+    RDB_VERSION_REDIS_7_2 = 11,
     RDB_VERSION_REDIS_7_4 = 12,
     RDB_VERSION_VALKEY_9 = 80
 };
 
 // The size of a snapshot's header, such as "REDIS0011" or "VALKEY080".
 #define RDB_HEADER_BYTES 9
+
+// The name of an auxiliary field that marks the file as Brusio's. Redis ignores it.
+#define RDB_WRITER_MARK "brusio-export"
 
 // The checksum is CRC-64/Jones, reflected. Its initial value is 0.
 void rdb_checksum_make_table(uint64_t table[256]);

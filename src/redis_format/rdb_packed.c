@@ -7,7 +7,9 @@ enum {
     END_MARK = 0xff,
     ZIPLIST_HEADER_BYTES = 10,
     ZIPLIST_LONG_LINK = 0xfe,
+    ZIPMAP_LONG_LENGTH = 0xfe,
     LISTPACK_HEADER_BYTES = 6,
+    LISTPACK_LONG_STRING_HEAD_BYTES = 5,
     LISTPACK_COUNT_UNKNOWN = 0xffff,
     LISTPACK_STRING_6_BITS = 0x80,
     LISTPACK_INTEGER_13_BITS = 0xc0,
@@ -47,6 +49,13 @@ static struct slice fail(struct packed *packed)
 struct packed packed_open(enum packing packing, struct slice bytes)
 {
     struct packed packed = {.packing = packing, .in = cursor_of(bytes)};
+    if (packing == PACKING_ZIPMAP) { // its first byte is only an estimate of the count
+        if (bytes.length < 2 || bytes.bytes[bytes.length - 1] != END_MARK)
+            packed.in.failed = true;
+        else
+            packed.in = cursor_of(slice_of(bytes.bytes + 1, bytes.length - 2));
+        return packed;
+    }
     uint64_t size = read_little_endian(&packed.in, 4);
     if (packing == PACKING_INTSET) {
         uint64_t count = read_little_endian(&packed.in, 4);
@@ -113,11 +122,31 @@ static struct slice read_listpack_element(struct packed *packed)
     return fail(packed);
 }
 
-// Returns the size of the back-link after a listpack element of this size. The thresholds are
-// those of Redis, which are not all powers of two.
+// Returns the size of the shortest back-link after a listpack element of this size.
 static unsigned link_bytes(size_t size)
 {
-    return 1u + (size > 127) + (size >= 16383) + (size >= 2097151) + (size >= 268435455);
+    return 1u + (size >= 1u << 7) + (size >= 1u << 14) + (size >= 1u << 21) + (size >= 1u << 28);
+}
+
+static bool has_two_links(size_t size)
+{
+    return size > 127 && link_bytes(size + 1) > link_bytes(size);
+}
+
+// Each value has the number of unused bytes that follow it.
+static struct slice next_in_zipmap(struct packed *packed)
+{
+    struct cursor *in = &packed->in;
+    uint64_t length = cursor_u8(in);
+    if (length == END_MARK)
+        return fail(packed);
+    if (length == ZIPMAP_LONG_LENGTH)
+        length = read_little_endian(in, 4);
+    size_t unused = packed->is_at_value ? cursor_u8(in) : 0;
+    struct slice element = cursor_bytes(in, length);
+    cursor_bytes(in, unused);
+    packed->is_at_value = !packed->is_at_value;
+    return element;
 }
 
 struct slice packed_next(struct packed *packed)
@@ -126,9 +155,14 @@ struct slice packed_next(struct packed *packed)
         return read_integer(packed, packed->width);
     if (packed->packing == PACKING_ZIPLIST)
         return next_in_ziplist(packed);
+    if (packed->packing == PACKING_ZIPMAP)
+        return next_in_zipmap(packed);
     size_t before = cursor_left(&packed->in);
     struct slice element = read_listpack_element(packed);
-    cursor_bytes(&packed->in, link_bytes(before - cursor_left(&packed->in)));
+    size_t size = before - cursor_left(&packed->in);
+    // Only the long form of a back-link starts with a zero.
+    bool is_long = cursor_u8(&packed->in) == 0 && has_two_links(size);
+    cursor_bytes(&packed->in, link_bytes(size) - 1 + is_long);
     return element;
 }
 
@@ -143,15 +177,20 @@ int64_t packed_next_integer(struct packed *packed)
 
 // --- writing
 
-static void append_link(struct buf *elements, size_t size)
+static void append_link(struct buf *elements, size_t size, enum listpack_links links)
 {
-    unsigned bytes = link_bytes(size);
+    unsigned bytes = link_bytes(size) + (links == LISTPACK_LINKS_LONG && has_two_links(size));
     for (unsigned i = 0; i < bytes; i++)
         buf_append_u8(elements,
                       (uint8_t)((size >> 7 * (bytes - 1 - i) & 0x7f) | (i > 0 ? 0x80 : 0)));
 }
 
-void listpack_append_string(struct buf *elements, struct slice string)
+bool listpack_string_depends_on_links(struct slice string)
+{
+    return has_two_links(LISTPACK_LONG_STRING_HEAD_BYTES + string.length);
+}
+
+void listpack_append_string(struct buf *elements, struct slice string, enum listpack_links links)
 {
     size_t start = elements->length;
     if (string.length < 1u << 6) {
@@ -161,7 +200,7 @@ void listpack_append_string(struct buf *elements, struct slice string)
         rdb_append_little_endian(elements, string.length, 4);
     }
     buf_append_slice(elements, string);
-    append_link(elements, elements->length - start);
+    append_link(elements, elements->length - start, links);
 }
 
 void listpack_append_integer(struct buf *elements, int64_t number)
@@ -173,7 +212,7 @@ void listpack_append_integer(struct buf *elements, int64_t number)
         buf_append_u8(elements, LISTPACK_INTEGER_64_BITS);
         rdb_append_little_endian(elements, (uint64_t)number, 8);
     }
-    append_link(elements, elements->length - start);
+    append_link(elements, elements->length - start, LISTPACK_LINKS_SHORT);
 }
 
 void listpack_write(struct buf *out, struct slice elements)

@@ -302,8 +302,11 @@ void rdb_stream_node_add(struct rdb_stream_node *node, uint64_t ms, uint64_t seq
     listpack_append_integer(&node->entries, (int64_t)(ms - node->base_ms));
     listpack_append_integer(&node->entries, (int64_t)(sequence - node->base_sequence));
     listpack_append_integer(&node->entries, count / 2);
-    for (struct cursor in = cursor_of(words); cursor_left(&in) > 0;)
-        listpack_append_string(&node->entries, cursor_counted(&in));
+    for (struct cursor in = cursor_of(words); cursor_left(&in) > 0;) {
+        struct slice word = cursor_counted(&in);
+        listpack_append_string(&node->entries, word, node->links);
+        node->depends_on_links |= listpack_string_depends_on_links(word);
+    }
     listpack_append_integer(&node->entries, count + 4);
 }
 

@@ -20,9 +20,12 @@ enum { RDB_STREAM_NODE_ENTRIES = 100 };
 
 void rdb_stream_read(struct rdb_items *items, uint64_t rdb_type);
 
-// A node that is being written. The caller initializes and releases `entries`, and zeroes the rest.
+// A node that is being written. The caller initializes and releases `entries`, may choose `links`,
+// and zeroes the rest.
 struct rdb_stream_node {
     struct buf entries;
+    enum listpack_links links;
+    bool depends_on_links; // set by the first entry that has different bytes in the other form
     uint64_t count;
     uint64_t base_ms;
     uint64_t base_sequence;

@@ -240,6 +240,7 @@ static const struct encoding *encoding_of(uint64_t rdb_type)
         [RDB_HASH] = {read_hash, VALUE_HASH, PACKING_NONE},
         [RDB_HASH_TTL] = {read_hash, VALUE_HASH, PACKING_NONE},
         [RDB_VALKEY_HASH_TTL] = {read_hash, VALUE_HASH, PACKING_NONE},
+        [RDB_HASH_ZIPMAP] = {read_packed, VALUE_HASH, PACKING_ZIPMAP},
         [RDB_HASH_ZIPLIST] = {read_packed, VALUE_HASH, PACKING_ZIPLIST},
         [RDB_HASH_LISTPACK] = {read_packed, VALUE_HASH, PACKING_LISTPACK},
         [RDB_HASH_LISTPACK_TTL] = {read_packed, VALUE_HASH, PACKING_LISTPACK},

@@ -7,6 +7,9 @@
 
 #include "base/buf.h"
 
+// The Redis version that INFO and HELLO report. Clients use it to detect features.
+#define RESP_REDIS_VERSION "7.4.0"
+
 enum resp_type {
     RESP_NULL = '_', // also stands for the null string and the null array of RESP2
     RESP_STATUS = '+',

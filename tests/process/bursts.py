@@ -131,7 +131,8 @@ class BurstTest(unittest.TestCase):
             options += ["--memory", f"{self.mib // 4}MiB", "--request-memory", f"{self.mib * 5 // 8 - 16}MiB"]
         # The usual temporary directory can be a tmpfs, whose files would count against the nodes' memory limit.
         with unittest.mock.patch("tempfile.tempdir", "/var/tmp"):
-            self.nodes = Nodes(3, *options, prefixes=prefixes, redis_ports=ports.free(3))
+            self.nodes = Nodes(3, *options, "--redis-outage", "error", prefixes=prefixes,
+                               redis_ports=ports.free(3))
         self.addCleanup(self.nodes.end)
         self.nodes.programs = dict.fromkeys(self.nodes.numbers(), PROGRAM)
         if rng.random() < 0.5:

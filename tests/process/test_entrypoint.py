@@ -7,6 +7,7 @@ import re
 import shlex
 import shutil
 import signal
+import socket
 import subprocess
 import tarfile
 import tempfile
@@ -72,6 +73,7 @@ class Entrypoint(unittest.TestCase):
     def setUp(self) -> None:
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="brusio-entrypoint-")))
         self.own, self.data, self.volume = (self.root / name for name in ("own", "data", "volume"))
+        self.input = b""
         self.further_volumes: dict[pathlib.Path, pathlib.Path] = {}
         for directory in self.own, self.volume, self.root / "bin":
             directory.mkdir()
@@ -102,8 +104,11 @@ class Entrypoint(unittest.TestCase):
         words = [*self.network.prefixes()[0], "unshare", "--pid", "--mount-proc", "--kill-child", "sh", "-c",
                  f'{mounts} && exec setpriv --bounding-set -setgid entrypoint "$@"', "-", *shlex.split(command)]
         with (self.root / "log").open("wb") as log:
-            self.container = subprocess.Popen(words, env=environment, cwd="/", stdin=subprocess.DEVNULL, stdout=log,
+            self.container = subprocess.Popen(words, env=environment, cwd="/", stdin=subprocess.PIPE, stdout=log,
                                               stderr=log)
+        assert self.container.stdin is not None
+        with self.container.stdin as pipe:
+            pipe.write(self.input)
         self.addCleanup(kill_container, self.container)
 
     def log(self) -> str:
@@ -221,6 +226,11 @@ class Entrypoint(unittest.TestCase):
         with redis.Redis(self.network.hosts()[0], password="any", db=2) as client:
             self.assertEqual(client.info()["loading"], 1)
             self.assertRaises(redis.BusyLoadingError, client.get, "key0")
+            with socket.create_connection((self.network.hosts()[0], 6379), cluster.ANSWER_SECONDS) as connection:
+                connection.sendall(b"HELLO 3\r\nCLIENT SETNAME a\r\nSUBSCRIBE a b a\r\nUNSUBSCRIBE b\r\n")
+                connection.shutdown(socket.SHUT_WR)
+                replies = b" ".join(connection.makefile("rb").read().split())
+            self.assertRegex(replies, rb"^%7 .* proto :3 .*OK >3 .* a :1 .* b :2 .* a :2 .* unsubscribe .1 b :1$")
         self.assertEqual(self.stop(), 128 + signal.SIGTERM)
         shim.unlink()
         client = self.start(db=2)
@@ -404,8 +414,7 @@ class Entrypoint(unittest.TestCase):
         self.assertIn(peer_address, self.run_inside("ss", "-Hltn"))
         node = self.wait_for_node_alone()
         self.assertIn("45", self.run_inside(*command))
-        self.assertIn("--durability interval --redis-outage close",
-                      pathlib.Path(f"/proc/{node}/cmdline").read_text().replace("\0", " "))
+        self.assertIn("--durability interval", pathlib.Path(f"/proc/{node}/cmdline").read_text().replace("\0", " "))
 
     def test_an_append_only_file_is_imported_in_place_of_the_snapshot(self) -> None:
         for release in "redis-6.2.6", "redis-8.8.0":
@@ -441,6 +450,69 @@ class Entrypoint(unittest.TestCase):
         (self.volume / "old.rdb").write_bytes(snapshot)
         self.expect_refusal("--dbfilename old.rdb", "only a single node", {"BRUSIOD_JOIN": "127.0.0.1:5101"})
         self.assertEqual(self.start("--dbfilename old.rdb", db=2).dbsize(), 10)
+
+    def test_paths_follow_dir_and_settings_may_come_from_standard_input(self) -> None:
+        (self.volume / "a/b").mkdir(parents=True)
+        (self.volume / "a/limit.conf").write_text("maxclients 77\naclfile users.acl\ndir b\n")
+        (self.volume / "a/b/users.acl").write_text("user default on >secret ~* &* +@all\n")
+        self.input = b'dir a\ninclude limit.conf\ndbfilename ""\ntimeout 5\n'
+        client = self.start("redis-server --timeout 300 -", TAG, password="secret")
+        self.assertLessEqual({"maxclients": "77", "timeout": "300", "dir": f"{self.data}/a/b"}.items(),
+                             client.config_get().items())
+
+    def test_the_tag_admits_only_private_addresses_and_lets_them_shut_it_down(self) -> None:
+        client = self.start("", TAG)
+        for address, reply in ("203.0.113.9", "DENIED.*BRUSIOD_REDIS_NO_PASSWORD"), ("172.32.0.1", "DENIED"), \
+                              ("172.31.0.1", "PONG"), ("2001:db8::9", "DENIED"), ("fd00::9", "PONG"):
+            self.run_inside("ip", "address", "add", address, "dev", "lo", *["nodad"] * (":" in address))
+            self.assertRegex(subprocess.run([*self.network.prefixes()[0], "redis-cli", "-h", address, "ping"],
+                                            capture_output=True, text=True, check=False).stdout, reply)
+        client.shutdown()
+        self.assertEqual(self.container.wait(cluster.DEADLINE_SECONDS), 0)
+        self.start("", {**TAG, **OPEN})
+        self.assertEqual(self.run_inside("redis-cli", "-h", "203.0.113.9", "ping"), "PONG\n")
+
+    def test_the_snapshot_has_the_format_of_the_server_whose_files_it_replaces(self) -> None:
+        for fields, command, header in ((b"\xfa\x09redis-ver\x056.2.6", "XADD events * a 1", b"REDIS0009"),
+                                        (b"\xfa\x0avalkey-ver\x059.1.0", "HEXPIRE h 999 FIELDS 1 a", b"VALKEY080")):
+            self.setUp()
+            (self.volume / "dump.rdb").write_bytes(b"REDIS0009" + fields + b"\xff" + bytes(8))
+            for _ in range(2):
+                client = self.start("", TAG)
+                client.hset("h", "a", 1)
+                client.execute_command(command)
+                self.assertEqual(self.stop(), 0)
+                self.assertEqual((self.volume / "dump.rdb").read_bytes()[:9], header)
+
+    def test_redis_refuses_the_files_that_a_killed_shutdown_leaves(self) -> None:
+        for append_only in "no", "yes":
+            self.setUp()
+            command, programs = f"--appendonly {append_only}", self.root / "bin"
+            shutil.copy(cluster.BRUSIOD, programs)  # a node runs the exporter that is beside it
+            (programs / "brusio").symlink_to(cluster.BRUSIO)
+            client = self.start(command, TAG)
+            client.set("order", "paid")
+            client.save()
+            client.set("order", "shipped")
+            (programs / "brusio").unlink()
+            (programs / "brusio").write_text(f"#!/bin/sh\ntouch {programs}/saves\nsleep 999\n")
+            (programs / "brusio").chmod(0o755)
+            os.kill(cluster.children_of(self.container.pid)[0], signal.SIGTERM)
+            cluster.wait_for("the last save begins", (programs / "saves").exists)
+            cluster.wait_for("the supervisor has followed", lambda: append_only == "no" or subprocess.run(
+                ["grep", "-rq", "Start it again", self.volume / "appendonlydir"], check=False).returncode == 0)
+            self.stop(signal.SIGKILL)
+            (programs / "brusio").unlink()
+            (programs / "brusio").symlink_to(cluster.BRUSIO)
+            ran = subprocess.run(["redis-server", "--port", "0", "--unixsocket", "socket", *command.split()],
+                                 executable=redis_servers.find_program(), cwd=self.volume, capture_output=True,
+                                 timeout=cluster.COMMAND_SECONDS, check=False)
+            self.assertEqual((ran.returncode != 0, b"Start it again" in ran.stdout), (True, True), ran)
+            self.assertIn(b"paid", (self.volume / "dump.rdb.outdated").read_bytes())
+            self.start(command, TAG)
+            cluster.wait_for("the node saves", lambda: not (self.volume / "dump.rdb.outdated").exists())
+            self.assertIn(b"shipped", (self.volume / "dump.rdb").read_bytes())
+            self.stop()
 
 
 if __name__ == "__main__":

@@ -84,6 +84,25 @@ class RdbExportTest(test_redis.RedisTest):
             self.assertEqual(self.header(), header)
             self.cluster.succeed("import", self.path, "--compare")
 
+    def test_a_named_release_gets_streams_that_it_can_read(self) -> None:
+        fill_groups(self.brusio)
+        self.brusio.xadd("boundary", {"job": "x" * 16_378})
+        self.assertIn("for Redis 8.8 or later", self.cluster.succeed("export", self.path).output)
+        self.cluster.succeed("import", self.path, "--compare")
+        self.cluster.succeed("export", self.path, "--rdb", "redis-6.2.6")
+        self.assertEqual(self.header(), b"REDIS0009")
+        loaded = self.connect(self.load_in_redis(), 0)
+        for key in "jobs", "boundary":
+            self.assertTrue(loaded.xrevrange(key) == self.brusio.xrevrange(key))
+        self.assertEqual(loaded.xpending("jobs", "b"), self.brusio.xpending("jobs", "b"))
+
+    def test_a_server_that_cannot_load_a_library_is_not_named(self) -> None:
+        self.brusio.execute_command("FUNCTION", "LOAD", library("answer", 42).replace("redis.", "server."))
+        for server, message in ("redis-7.2", "'server'"), ("redis-6", "'server'"), ("redis-4", "oldest is"):
+            ran = self.cluster.command("export", self.path, "--rdb", server)
+            self.assertEqual((ran.status != 0, message in ran.errors, os.listdir(self.scratch)), (True, True, []), ran)
+        self.assertIn("keys for Valkey;", self.cluster.succeed("export", self.path).output)
+
     def test_a_keyspace_without_a_number_is_named(self) -> None:
         self.connect(self.port(1), 3, self.cluster.token).set("third", 1)
         self.cluster.succeed("keyspaces", "create", "unnumbered", "--mode", "optimistic")

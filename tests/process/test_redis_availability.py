@@ -24,6 +24,7 @@ class AvailabilityTest(cluster.ClusterTest):
             self.skipTest(f"no network of its own for each node: {why}")
         self.addCleanup(self.network.end)
         self.nodes = daemons.Daemons(3, "--durability", "interval", "--sentinel-name", "shop",
+                                     "--redis-outage", "error",
                                      hosts=self.network.hosts(), prefixes=self.network.prefixes(),
                                      redis_ports=[PORT] * 3, lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [self.nodes]

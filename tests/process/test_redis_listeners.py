@@ -163,6 +163,36 @@ class RedisListeners(cluster.ClusterTest):
                          b"+OK\r\n-ERR DB index is out of range\r\n+OK\r\n")
         self.assertEqual(self.connect().config_get("databases"), {"databases": "2"})
 
+    def test_a_wildcard_covers_its_own_family_and_no_host_covers_both(self) -> None:
+        try:
+            namespaces.leave_for_own_network()
+        except namespaces.Impossible as why:
+            self.skipTest(str(why))
+        both, four, six = ports.free(3)
+        self.start("--redis", f":{both},0.0.0.0:{four},[::]:{six}", "--redis-no-password")
+
+        def address_seen(host: str, port: int) -> str | None:
+            with redis.Redis(host, port) as client:
+                try:
+                    return str(client.client_info()["addr"].rpartition(":")[0])
+                except redis.ConnectionError:
+                    return None
+        self.assertEqual([address_seen(host, port) for port in (both, four, six) for host in ("127.0.0.1", "::1")],
+                         ["127.0.0.1", "[::1]", "127.0.0.1", None, None, "[::1]"])
+
+    def test_a_writer_may_ask_for_the_keyspace_events_that_are_in_effect(self) -> None:
+        self.start(*self.tcp, "--redis-no-password")
+        writer, admin, name = self.connect(), self.connect(password=self.nodes.token), "notify-keyspace-events"
+        reader = self.nodes.client(1).post("/v1/tokens", {"name": "reader", "role": "read"}).json()["token"]
+        self.assertTrue(writer.config_set(name, "KEA"))
+        self.assertEqual(admin.config_get(name), {name: ""})
+        for client, words in ((writer, (name, "En")), (writer, (name, "Ex", "timeout", 1)), (writer, ("timeout", 1)),
+                              (self.connect(password=reader), (name, "Ex"))):
+            self.assertRaisesRegex(redis.ResponseError, "no permissions", client.config_set, *words)
+        admin.config_set(name, "n")
+        self.assertTrue(writer.config_set(name, "En"))
+        self.assertRaisesRegex(redis.ResponseError, "no permissions", writer.execute_command, "SHUTDOWN")
+
 
 if __name__ == "__main__":
     unittest.main()

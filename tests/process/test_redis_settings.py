@@ -112,14 +112,15 @@ class RedisSettings(cluster.ClusterTest):
         cluster.wait_for("the new node names it", lambda: "database 1 keeps its own value" in self.nodes.log(2))
         self.assertEqual(settings(), {"default": (2, "redeliver"), "db1": (0, "once")})
 
-    def test_a_lasting_outage_can_close_connections_instead_of_failing_commands(self) -> None:
-        self.port, *others = ports.free(3)
-        nodes = daemons.Daemons(3, "--redis-no-password", "--redis-outage", "close", redis_ports=[self.port, *others],
-                                lease_ms=cluster.DEFAULT_LEASE_MS)
+    def test_a_lasting_outage_closes_connections_except_on_the_cluster_port(self) -> None:
+        self.port, *others = ports.free(6)
+        nodes = daemons.Daemons(3, "--redis-no-password", redis_ports=[self.port, *others[:2]],
+                                redis_cluster_ports=others[2:], lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [nodes]
         self.addCleanup(nodes.end)
         nodes.start()
         idle = self.enterContext(socket.create_connection(("127.0.0.1", self.port), cluster.ANSWER_SECONDS))
+        routing = self.enterContext(socket.create_connection(("127.0.0.1", others[2]), cluster.ANSWER_SECONDS))
         nodes.kill_silently(2, 3)
         cluster.wait_for("the node has lost its lease", lambda: not nodes.serves(1))
         lasting = time.monotonic() + 5
@@ -127,6 +128,8 @@ class RedisSettings(cluster.ClusterTest):
         for command in b"GET key", b"BRPOP jobs 1", b"PUBLISH news 1", b"EVAL return 0", b"FLUSHALL":
             self.assertEqual(self.exchange(b"PING\r\n%s\r\nPING\r\n" % command), b"+PONG\r\n")
         self.assertEqual(idle.recv(1), b"")
+        routing.sendall(b"GET key\r\n")
+        self.assertRegex(routing.recv(100), b"^-CLUSTERDOWN")
 
     def test_a_replaced_token_file_is_loaded_without_a_signal(self) -> None:
         self.start()

@@ -1,6 +1,7 @@
 // Values as Redis dumps them.
 #include "redis_format/rdb_value.h"
 
+#include "redis_format/rdb_packed.h"
 #include "testing.h"
 
 // Appends a string as it is, and an item of a collection as "key=value ".
@@ -111,6 +112,35 @@ TEST(test_rdb__reads_every_integer_width_of_a_ziplist)
 }
 
 // The time is 1000, so the field "b" has expired.
+TEST(test_rdb__reads_a_zipmap_with_unused_bytes_and_a_long_length)
+{
+    expect(UNCHECKED("\11\22\2\1a\1\2x??\1b\376\1\0\0\0\0y\377"), ERR_OK, "a=x b=y ");
+    expect(UNCHECKED("\11\4\1\1a\377"), ERR_INVALID, "");
+}
+
+TEST(test_rdb__reads_both_back_links_at_each_boundary)
+{
+    static const size_t lengths[] = {122, 16377, 16378, 16379, 2097146};
+    static uint8_t bytes[2097146];
+    for (size_t i = 0; i < sizeof lengths / sizeof *lengths; i++) {
+        struct slice string = slice_of(bytes, lengths[i]);
+        size_t sizes[2];
+        for (enum listpack_links links = 0; links <= LISTPACK_LINKS_LONG; links++) {
+            struct buf elements;
+            buf_init(&elements, SIZE_MAX);
+            listpack_append_string(&elements, string, links);
+            listpack_append_integer(&elements, 7);
+            struct packed packed = {PACKING_LISTPACK, .in = cursor_of(buf_slice(&elements))};
+            assert_int_equal(packed_next(&packed).length, lengths[i]);
+            assert_int_equal(packed_next_integer(&packed), 7);
+            assert_int_equal(cursor_finish(&packed.in), ERR_OK);
+            sizes[links] = elements.length;
+            buf_release(&elements);
+        }
+        assert_int_equal(sizes[1] - sizes[0], lengths[i] == 16378 || lengths[i] == 2097146);
+    }
+}
+
 TEST(test_rdb__leaves_out_expired_hash_fields)
 {
     expect(UNCHECKED("\30\1\0\0\0\0\0\0\0\3\0\1a\1x\1\1b\1y\107\320\1c\1z"), ERR_OK,

@@ -53,9 +53,9 @@ spec:
             - --data=/var/lib/brusio/node
             - --token-file=/etc/brusio/token
             - --key-file=/etc/brusio/key
-            - --http={{ .Values.listenHost }}:5000
-            - --redis={{ .Values.listenHost }}:6379
-            - --sentinel={{ .Values.listenHost }}:26379
+            - --http={{ .Values.listenHost | trimPrefix "[::]" }}:5000
+            - --redis={{ .Values.listenHost | trimPrefix "[::]" }}:6379
+            - --sentinel={{ .Values.listenHost | trimPrefix "[::]" }}:26379
             - --listen={{ .Values.listenHost }}:5100
             - --advertise-peer=$(POD_NAME).$(PEERS):5100
             - --advertise-http=$(POD_NAME).$(PEERS):5000

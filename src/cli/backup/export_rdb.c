@@ -17,6 +17,7 @@ struct rdb_export {
     struct contents contents;            // one item for each database
     uint32_t numbers[RDB_DATABASES_MAX]; // the database of each item
     json_t *omissions;
+    struct rdb_target target;
     struct rdb_writer writer;
     struct progress progress;
     uint64_t keys;
@@ -81,14 +82,10 @@ static enum err write_rdb_entry(void *context, size_t item, const struct snapsho
 static enum err write_rdb_records(struct rdb_export *job, FILE *file, struct errmsg *detail)
 {
     struct session *session = job->session;
-    const char *server = session->options.text[OPTION_RDB];
-    bool is_for_valkey = server != NULL && strcmp(server, "valkey") == 0;
     if (ftello(file) != 0)
         return errmsg_set(detail, ERR_INVALID,
                           "cannot write an RDB file to a pipe or a terminal; name a regular file");
-    rdb_writer_init(&job->writer, file, session->words[0],
-                    is_for_valkey ? RDB_DIALECT_VALKEY : RDB_DIALECT_REDIS,
-                    interrupt_wall_clock_ms());
+    rdb_writer_init(&job->writer, file, session->words[0], &job->target, interrupt_wall_clock_ms());
     progress_init(&job->progress, &session->output, "slots");
     enum err error = contents_walk(&job->contents, session, write_rdb_entry, job, detail);
     progress_end(&job->progress);
@@ -98,20 +95,6 @@ static enum err write_rdb_records(struct rdb_export *job, FILE *file, struct err
         error = rdb_writer_finish(&job->writer, detail);
     rdb_writer_release(&job->writer);
     return error;
-}
-
-static const char *servers_for_rdb_version(uint64_t version)
-{
-    switch (version) {
-    case RDB_VERSION_REDIS_5:
-        return "Redis 5 or later, and Valkey";
-    case RDB_VERSION_REDIS_7:
-        return "Redis 7.0 or later, and Valkey";
-    case RDB_VERSION_REDIS_7_4:
-        return "Redis 7.4 or later; hash fields have TTLs, so Valkey needs --rdb valkey";
-    default:
-        return "Valkey 9 or later";
-    }
 }
 
 static enum exit_code report_rdb_export(const struct rdb_export *job)
@@ -130,8 +113,12 @@ static enum exit_code report_rdb_export(const struct rdb_export *job)
     contents_warn(contents);
     for (size_t i = 0; i < contents->count; i++)
         printf("keyspace '%s' -> database %" PRIu32 "\n", contents->items[i].name, job->numbers[i]);
-    printf("exported %" PRIu64 " key%s for %s\n", job->keys, job->keys == 1 ? "" : "s",
-           servers_for_rdb_version(version));
+    struct buf servers;
+    buf_init(&servers, SIZE_MAX);
+    rdb_writer_describe_servers(&job->writer, &servers);
+    printf("exported %" PRIu64 " key%s for %.*s\n", job->keys, job->keys == 1 ? "" : "s",
+           (int)servers.length, (const char *)servers.bytes);
+    buf_release(&servers);
     return session_finish(job->session);
 }
 
@@ -141,7 +128,12 @@ enum exit_code export_rdb(struct session *session)
     struct part_file file;
     if (part_file_is_stdout(session->words[0]))
         return session_usage(session, "cannot write an RDB file to standard output; name a file");
-    struct rdb_export job = {.session = session, .omissions = json_array()};
+    const char *server = session->options.text[OPTION_RDB];
+    struct rdb_export job = {.session = session};
+    if (!rdb_target_parse(server != NULL ? server : "redis", &job.target))
+        return session_usage(session, "--rdb must be redis or valkey, with or without a release, "
+                                      "such as redis-6.2; the oldest is redis-5");
+    job.omissions = json_array();
     interrupt_init();
     enum err error = find_exported_keyspaces(&job, &detail);
     if (error == ERR_OK && options_have(&session->options, OPTION_COMPLETE) &&

@@ -50,7 +50,9 @@ void cluster_sharing_addresses(struct cluster_file *file, size_t at, struct clus
     *out = (struct cluster_addresses){.http = ""};
     if (variable != NULL && variable[0] != '\0')
         snprintf(file->guest_listen, sizeof file->guest_listen, "%s", variable);
-    snprintf(out->http, sizeof out->http, "%s:%u", is_shared ? any : "127.0.0.1", node->http_port);
+    const char *shared_http = file->host[0] == '[' ? "" : any; // [::] would exclude IPv4
+    snprintf(out->http, sizeof out->http, "%s:%u", is_shared ? shared_http : "127.0.0.1",
+             node->http_port);
     if (is_shared) {
         snprintf(out->advertised_http, sizeof out->advertised_http, "%s:%u", file->host,
                  node->http_port);

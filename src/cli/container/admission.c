@@ -50,7 +50,7 @@ enum err admission_decide(const struct redis_service *service, const struct sett
     bool is_opened_by_user = is_turned_on(settings, SETTING_REDIS_NO_PASSWORD);
     bool is_opened_by_tag =
         under_tag && tag_opens(service, settings, is_new || access(record, F_OK) == 0);
-    *out = !is_opened_by_tag ? ADMIT_AS_SET : service->is_protected ? ADMIT_LOCAL : ADMIT_ALL;
+    *out = !is_opened_by_tag ? ADMIT_AS_SET : service->is_protected ? ADMIT_LOCAL : ADMIT_PRIVATE;
     if (is_opened_by_user && service->is_protected && service->password == NULL)
         log_line(LOG_WARNING, "redis-no-password overrides 'protected-mode yes', so remote clients "
                               "need no password either");

@@ -12,9 +12,9 @@
 #include "cli/container/volumes.h"
 
 enum admission {
-    ADMIT_AS_SET, // the node's settings decide
-    ADMIT_LOCAL,  // clients on loopback and on the Unix socket need no password
-    ADMIT_ALL,
+    ADMIT_AS_SET,  // the node's settings decide
+    ADMIT_LOCAL,   // clients on loopback and on the Unix socket need no password
+    ADMIT_PRIVATE, // nor do those with a private address
 };
 
 // Call it before a new node is created. `under_tag` says that the tag applies to this node.

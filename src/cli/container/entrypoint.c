@@ -38,6 +38,7 @@ struct entrypoint {
     bool has_own_options; // the command has options of brusiod
     bool is_alone;        // the settings name no other node
     bool is_supervised;
+    bool is_for_valkey; // the command names that server
 };
 
 static void add_word(struct entrypoint *entry, const char *word)
@@ -82,7 +83,8 @@ static bool is_config_file(const char *word)
 
 static bool is_for_redis(size_t count, char *const *command)
 {
-    bool is_redis = count > 0 && (is_server(command[0]) || is_config_file(command[0]));
+    bool is_redis = count > 0 && (is_server(command[0]) || is_config_file(command[0]) ||
+                                  strcmp(command[0], "-") == 0);
     for (size_t i = 0; i < count && command[0][0] == '-'; i++)
         is_redis |= redis_service_owns_option(command[i]);
     return is_redis;
@@ -109,16 +111,17 @@ static enum err read_redis_command(struct entrypoint *entry, size_t count, char 
     enum err error = entry->has_redis_tag ? redis_images_add_defaults(config, detail) : ERR_OK;
     if (error == ERR_OK)
         error = redis_config_add_arguments(config, count, (const char *const *)words, detail);
-    return error == ERR_OK ? redis_images_add_flags(config, entry->has_redis_tag, detail) : error;
+    if (error == ERR_OK)
+        error = redis_images_add_flags(config, entry->has_redis_tag, detail);
+    return error == ERR_OK ? redis_config_finish(config, detail) : error;
 }
 
 // Without `dir`, Redis uses its working directory, or the one that its image configures.
 static void find_redis_directory(struct entrypoint *entry)
 {
-    const struct redis_directive *named = redis_config_find(&entry->config, "dir");
     char found[FILE_PATH_BYTES_MAX];
-    if (named != NULL && named->count == 1) {
-        snprintf(found, sizeof found, "%s", named->values[0]);
+    if (entry->config.directory[0] != '\0') {
+        snprintf(found, sizeof found, "%s", entry->config.directory);
     } else {
         char candidates[FILE_PATH_BYTES_MAX];
         snprintf(candidates, sizeof candidates, "%s%s", entry->redis_candidates,
@@ -308,6 +311,11 @@ static enum err add_snapshots(struct entrypoint *entry, const struct settings *s
         return ERR_OK;
     }
     add_setting(entry, "--redis-snapshot-file", path);
+    if (!settings_mention(settings, SETTING_REDIS_SNAPSHOT_FORMAT))
+        add_setting(entry, "--redis-snapshot-format",
+                    entry->record.server[0] != '\0' ? entry->record.server
+                    : entry->is_for_valkey          ? "valkey"
+                                                    : "redis");
     if (!settings_mention(settings, SETTING_REDIS_SAVE))
         add_save_points(entry);
     return ERR_OK;
@@ -348,6 +356,11 @@ static enum err add_admission(struct entrypoint *entry, const struct settings *s
         add_word(entry, "--redis-no-password");
     if (error == ERR_OK && admission == ADMIT_LOCAL)
         add_word(entry, "--redis-protected-mode");
+    if (error == ERR_OK && admission == ADMIT_PRIVATE &&
+        !settings_mention(settings, SETTING_REDIS_PRIVATE_ONLY))
+        add_word(entry, "--redis-private-only");
+    if (is_under_tag(entry) && !settings_mention(settings, SETTING_REDIS_OPEN_SHUTDOWN))
+        add_word(entry, "--redis-open-shutdown");
     return error == ERR_OK ? add_password(entry, detail) : error;
 }
 
@@ -457,9 +470,6 @@ static enum err prepare_with_settings(struct entrypoint *entry, const struct set
         return error;
     add_setting(entry, "--data", volumes->node);
     add_durability(entry, settings);
-    // Clients of a single Redis know an outage only as a closed connection.
-    if (is_under_tag(entry) && !settings_mention(settings, SETTING_REDIS_OUTAGE))
-        add_setting(entry, "--redis-outage", "close");
     return entry->service.log_file != NULL ? redirect_log(entry, detail) : ERR_OK;
 }
 
@@ -488,6 +498,7 @@ static enum err prepare(struct entrypoint *entry, size_t count, char *const *com
     }
     for (size_t i = first; i < count && !is_redis; i++)
         add_word(entry, command[i]);
+    entry->is_for_valkey = first == 1 && strstr(command[0], "valkey-server") != NULL;
     entry->has_own_options = entry->daemon_count > 1;
     entry->volumes.replaces_redis = is_redis && count > 0;
     enum err error =

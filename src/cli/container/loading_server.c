@@ -3,18 +3,17 @@
 #include "base/check.h"
 #include "base/thread.h"
 #include "cli/container/listeners.h"
-#include "redis_format/resp.h"
+#include "cli/container/loading_client.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LOADING_CLIENTS_MAX = 256, LOADING_INPUT_BYTES_MAX = 1 << 20, LOADING_READ_BYTES = 4096 };
+enum { LOADING_CLIENTS_MAX = 256, LOADING_REPLY_BYTES_MAX = 1 << 20, LOADING_READ_BYTES = 4096 };
 // The descriptors that the thread polls.
 enum { SLOT_STOP, SLOT_SOCKET, SLOT_PORTS, SLOT_CLIENTS = SLOT_PORTS + 16 };
 enum { SLOT_COUNT = SLOT_CLIENTS + LOADING_CLIENTS_MAX };
@@ -23,70 +22,25 @@ struct loading_server {
     struct loading_config config;
     pthread_t thread;
     struct pollfd slots[SLOT_COUNT]; // a free one has the descriptor -1
-    struct buf input[SLOT_COUNT];
+    struct loading_client clients[SLOT_COUNT];
     size_t accepted;
 };
 
-static bool is_command(struct slice word, const char *name)
-{
-    return word.length == strlen(name) &&
-           strncasecmp((const char *)word.bytes, name, word.length) == 0;
-}
-
-// Clients send a few commands on connecting, and some then wait until INFO reports the end of the
-// loading. AUTH accepts any password, because it grants nothing, and so reveals nothing.
-static const char *choose_reply(struct slice command)
-{
-    if (is_command(command, "auth") || is_command(command, "select") || is_command(command, "quit"))
-        return "+OK\r\n";
-    if (is_command(command, "info"))
-        return "$26\r\n# Persistence\r\nloading:1\r\n\r\n";
-    return "-LOADING Redis is loading the dataset in memory\r\n";
-}
-
-// Cuts the next command from `input`, and sets `name` to its first word.
-static enum resp_state cut_command(struct slice *input, struct slice *name)
-{
-    if (input->length == 0)
-        return RESP_PARTIAL;
-    if (input->bytes[0] == RESP_ARRAY) {
-        struct slice command;
-        enum resp_state state = resp_read_value(input, &command);
-        if (state == RESP_COMPLETE) {
-            (void)resp_next(&command);
-            *name = resp_next(&command).text;
-        }
-        return state;
-    }
-    const uint8_t *end = memchr(input->bytes, '\n', input->length);
-    if (end == NULL)
-        return RESP_PARTIAL;
-    *name = slice_of(input->bytes, 0);
-    while (input->bytes[name->length] > ' ')
-        name->length++;
-    *input = slice_of(end + 1, input->length - (size_t)(end + 1 - input->bytes));
-    return RESP_COMPLETE;
-}
-
 // Returns false if the client has left, is malformed or does not read its replies.
-static bool answer_client(int client, struct buf *input)
+static bool answer_client(int socket, struct loading_client *client)
 {
     uint8_t bytes[LOADING_READ_BYTES];
-    struct slice name;
-    enum resp_state state;
-    ssize_t length = recv(client, bytes, sizeof bytes, 0);
+    struct buf replies;
+    ssize_t length = recv(socket, bytes, sizeof bytes, 0);
     if (length <= 0)
         return length < 0 && errno == EAGAIN;
-    buf_append(input, bytes, (size_t)length);
-    struct slice rest = buf_slice(input);
-    while ((state = cut_command(&rest, &name)) == RESP_COMPLETE) {
-        const char *reply = choose_reply(name);
-        if (name.length > 0 &&
-            send(client, reply, strlen(reply), MSG_NOSIGNAL) != (ssize_t)strlen(reply))
-            return false;
-    }
-    buf_consume(input, input->length - rest.length);
-    return state == RESP_PARTIAL && !input->overflown;
+    buf_append(&client->input, bytes, (size_t)length);
+    buf_init(&replies, LOADING_REPLY_BYTES_MAX);
+    bool stays =
+        loading_client_answer(client, &replies) &&
+        send(socket, replies.bytes, replies.length, MSG_NOSIGNAL) == (ssize_t)replies.length;
+    buf_release(&replies);
+    return stays;
 }
 
 static void free_slot(struct loading_server *server, size_t slot)
@@ -94,8 +48,8 @@ static void free_slot(struct loading_server *server, size_t slot)
     if (server->slots[slot].fd >= 0)
         close(server->slots[slot].fd);
     server->slots[slot] = (struct pollfd){.fd = -1, .events = POLLIN};
-    buf_release(&server->input[slot]);
-    buf_init(&server->input[slot], LOADING_INPUT_BYTES_MAX);
+    loading_client_release(&server->clients[slot]);
+    loading_client_init(&server->clients[slot]);
 }
 
 // A new client takes the slot of the oldest one, so waiting clients cannot lock a probe out.
@@ -121,7 +75,7 @@ static void *serve_until_stopped(void *argument)
                 continue;
             if (slot < SLOT_CLIENTS)
                 accept_client(server, slots[slot].fd);
-            else if (!answer_client(slots[slot].fd, &server->input[slot]))
+            else if (!answer_client(slots[slot].fd, &server->clients[slot]))
                 free_slot(server, slot);
         }
     }

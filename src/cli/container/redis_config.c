@@ -8,6 +8,7 @@
 
 #include <glob.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
@@ -73,6 +74,14 @@ static enum err add_words(struct redis_directive *directive, struct slice line,
     return error;
 }
 
+static enum err resolve_path(const struct redis_config *config, const char *path,
+                             char out[FILE_PATH_BYTES_MAX], struct errmsg *detail)
+{
+    return path[0] == '/' || config->directory[0] == '\0'
+               ? file_path(out, detail, "%s", path)
+               : file_path(out, detail, "%s/%s", config->directory, path);
+}
+
 // NOLINTBEGIN(misc-no-recursion): files include others, and REDIS_FILES_MAX limits the depth.
 static enum err add_file(struct redis_config *config, const char *path, struct errmsg *detail)
 {
@@ -84,7 +93,9 @@ static enum err add_file(struct redis_config *config, const char *path, struct e
                           REDIS_FILES_MAX);
     buf_init(&bytes, FILE_BYTES_MAX);
     buf_init(&converted, SIZE_MAX);
-    enum err error = file_read(&bytes, path, detail);
+    enum err error = strcmp(path, "-") == 0
+                         ? file_read_descriptor(&bytes, STDIN_FILENO, "standard input", detail)
+                         : file_read(&bytes, path, detail);
     // Redis reads bytes, so comments may be in any encoding.
     if (transcode_text(buf_slice(&bytes), TRANSCODE_UTF8, &converted, &text, NULL) != ERR_OK)
         text = buf_slice(&bytes);
@@ -114,13 +125,20 @@ static enum err add_matching_files(struct redis_config *config, const char *patt
 static enum err add_directive(struct redis_config *config, struct redis_directive *directive,
                               struct errmsg *detail)
 {
+    char path[FILE_PATH_BYTES_MAX];
     if (directive->name == NULL)
         return ERR_OK;
-    if (strcmp(directive->name, "include") == 0 && directive->count == 1)
-        return add_matching_files(config, directive->values[0], detail);
-    if (strcmp(directive->name, "aclfile") == 0 && directive->count == 1 &&
-        directive->values[0][0] != '\0')
-        return add_file(config, directive->values[0], detail);
+    bool is_include = strcmp(directive->name, "include") == 0;
+    if (directive->count == 1 && strcmp(directive->name, "aclfile") == 0)
+        return file_path(config->acl_file, detail, "%s", directive->values[0]);
+    if (directive->count == 1 && (is_include || strcmp(directive->name, "dir") == 0)) {
+        enum err error = resolve_path(config, directive->values[0], path, detail);
+        if (error != ERR_OK)
+            return error;
+        if (is_include)
+            return add_matching_files(config, path, detail);
+        memcpy(config->directory, path, sizeof path);
+    }
     if (config->count == REDIS_DIRECTIVES_MAX)
         return errmsg_set(detail, ERR_TOO_LARGE, "there are more than %d directives",
                           REDIS_DIRECTIVES_MAX);
@@ -165,6 +183,15 @@ enum err redis_config_add_text(struct redis_config *config, struct slice text, c
 }
 // NOLINTEND(misc-no-recursion)
 
+enum err redis_config_finish(struct redis_config *config, struct errmsg *detail)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    if (config->acl_file[0] == '\0')
+        return ERR_OK;
+    enum err error = resolve_path(config, config->acl_file, path, detail);
+    return error == ERR_OK ? add_file(config, path, detail) : error;
+}
+
 // --- the command line
 
 static bool is_option(const char *argument)
@@ -186,6 +213,9 @@ enum err redis_config_add_arguments(struct redis_config *config, size_t count,
     enum err error = ERR_OK;
     if (count > 0 && !is_option(arguments[0]))
         error = add_file(config, arguments[i++], detail);
+    // As the last argument, standard input still comes before the options.
+    if (error == ERR_OK && count > i && strcmp(arguments[count - 1], "-") == 0)
+        error = add_file(config, arguments[--count], detail);
     if (error == ERR_OK && i < count && !is_option(arguments[i]))
         return errmsg_set(detail, ERR_INVALID,
                           "only options, which start with --, can follow the configuration file");

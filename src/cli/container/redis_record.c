@@ -3,7 +3,9 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "cli/container/way_back.h"
-#include "cli/keyfile/rdb_writer.h"
+#include "cli/util/file.h"
+#include "redis_format/rdb.h"
+#include "redis_format/rdb_placeholder.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -26,7 +28,33 @@ struct sample {
     uint64_t fingerprint; // 0 if the file is missing or empty
     time_t written_s;
     bool is_of_brusio;
+    bool is_placeholder;
+    char server[RDB_TARGET_TEXT_BYTES]; // empty unless the file names it
 };
+
+// The release is an auxiliary field near the start. Valkey may also have that of Redis.
+static void find_server(struct slice head, char out[RDB_TARGET_TEXT_BYTES])
+{
+    static const char *const servers[] = {"valkey", "redis"};
+    struct rdb_target target;
+    for (size_t i = 0; i < sizeof servers / sizeof *servers; i++) {
+        size_t length = (size_t)snprintf(out, RDB_TARGET_TEXT_BYTES, "%s-ver", servers[i]);
+        const uint8_t *at = slice_begins(head, slice_of_text("*")) || head.length == 0
+                                ? NULL
+                                : memmem(head.bytes, head.length, out, length);
+        if (at == NULL)
+            continue;
+        struct cursor in =
+            cursor_of(slice_of(at + length, head.length - (size_t)(at - head.bytes) - length));
+        struct slice release = cursor_bytes(&in, cursor_u8(&in));
+        if (!in.failed &&
+            snprintf(out, RDB_TARGET_TEXT_BYTES, "%s-%.*s", servers[i], (int)release.length,
+                     (const char *)release.bytes) < RDB_TARGET_TEXT_BYTES - 1 &&
+            rdb_target_parse(out, &target) && !target.accepts_any)
+            return;
+    }
+    out[0] = '\0';
+}
 
 // Returns when a snapshot was begun, or 0. The time is a 32-bit auxiliary field near the start.
 static time_t find_begin_s(struct slice head)
@@ -78,6 +106,8 @@ static struct sample sample_file(const char *directory, const char *name)
         sample.fingerprint = hash64(tail, hash64(head, (uint64_t)status.st_size)) | 1;
         sample.written_s = begin_s != 0 ? begin_s : status.st_mtime;
         sample.is_of_brusio = is_snapshot_of_brusio(head, tail);
+        sample.is_placeholder = rdb_placeholder_is(head);
+        find_server(head, sample.server);
     }
     if (file >= 0)
         close(file);
@@ -90,6 +120,7 @@ struct survey {
     struct sample snapshot;
     struct buf of_redis;  // fingerprints
     time_t redis_wrote_s; // 0 if Redis has no file
+    struct sample named;  // the latest of its files that names the server
 };
 
 static void add_sample(struct survey *survey, struct sample sample)
@@ -97,6 +128,8 @@ static void add_sample(struct survey *survey, struct sample sample)
     if (sample.fingerprint == 0 || sample.is_of_brusio)
         return;
     buf_append_u64_be(&survey->of_redis, sample.fingerprint);
+    if (sample.server[0] != '\0' && sample.written_s >= survey->named.written_s)
+        survey->named = sample;
     if (sample.written_s > survey->redis_wrote_s)
         survey->redis_wrote_s = sample.written_s;
 }
@@ -251,6 +284,35 @@ static enum err open_with_survey(struct redis_record *record, const struct surve
     return save_record(record, detail);
 }
 
+// Only Redis 6 and earlier have a single append-only file, which need not name the release.
+static bool has_single_log(const struct redis_files *files)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    return file_path(path, NULL, "%s/%s", files->directory, files->log) == ERR_OK &&
+           access(path, F_OK) == 0;
+}
+
+// The node's snapshots replace the files that name the server, so a file in `home` keeps the name.
+static enum err recall_server(struct redis_record *record, const struct survey *survey,
+                              const char *home, struct errmsg *detail)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    char kept[SECRET_BYTES_MAX];
+    struct rdb_target target;
+    enum err error = file_path(path, detail, "%s/redis-release", home);
+    if (error != ERR_OK)
+        return error;
+    if (file_read_secret(kept, path, NULL) != ERR_OK || !rdb_target_parse(kept, &target))
+        kept[0] = '\0';
+    const char *server = survey->named.server[0] != '\0' ? survey->named.server : kept;
+    if (server[0] == '\0' && has_single_log(record->files))
+        server = "redis-6";
+    snprintf(record->server, sizeof record->server, "%.*s", RDB_TARGET_TEXT_BYTES - 1, server);
+    return strcmp(server, kept) == 0
+               ? ERR_OK
+               : file_write(path, slice_of_text(server), S_IRUSR | S_IWUSR, detail);
+}
+
 enum err redis_record_open(struct redis_record *record, const struct redis_files *files,
                            const struct volumes *volumes, struct errmsg *detail)
 {
@@ -262,6 +324,8 @@ enum err redis_record_open(struct redis_record *record, const struct redis_files
         return error;
     survey_files(files, &survey);
     error = open_with_survey(record, &survey, volumes, detail);
+    if (error == ERR_OK)
+        error = recall_server(record, &survey, volumes->home, detail);
     buf_release(&survey.of_redis);
     return error;
 }
@@ -286,6 +350,10 @@ void redis_record_follow(struct redis_record *record)
     }
     if (files->is_append_only && way_back_replace_log(files, snapshot.fingerprint, &why) != ERR_OK)
         log_line(LOG_WARNING, "Redis would not load the new snapshot: %s", why.text);
+    if (snapshot.is_placeholder) { // the snapshot that it stands for may be put back
+        record->snapshot = snapshot.fingerprint;
+        return;
+    }
     note_snapshot(record, snapshot);
     if (save_record(record, &why) != ERR_OK)
         log_line(LOG_WARNING, "cannot record the new snapshot: %s", why.text);

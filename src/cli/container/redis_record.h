@@ -13,15 +13,17 @@
 
 #include "cli/container/redis_service.h"
 #include "cli/container/volumes.h"
+#include "redis_format/rdb_target.h"
 
 #include <time.h>
 
 struct redis_record {
     const struct redis_files *files; // borrowed
     char path[FILE_PATH_BYTES_MAX];
-    uint64_t snapshot; // the fingerprint of the last snapshot that was seen
-    time_t snapshot_s; // when that was begun, or 0 if Brusio has not written it
-    struct buf known;  // the fingerprints of the files that Redis has written
+    uint64_t snapshot;                  // the fingerprint of the last snapshot that was seen
+    time_t snapshot_s;                  // when that was begun, or 0 if Brusio has not written it
+    struct buf known;                   // the fingerprints of the files that Redis has written
+    char server[RDB_TARGET_TEXT_BYTES]; // its release, such as "redis-6.2.6", or empty if unknown
 };
 
 // Records the files for a new node, or checks them for an existing one. Returns ERR_MISMATCH with

@@ -5,6 +5,8 @@
 #include "base/glob.h"
 #include "base/number.h"
 #include "base/secret_file.h"
+#include "base/sha256.h"
+#include "base/text.h"
 #include "model/database.h"
 #include "settings/setting_table.h"
 
@@ -116,6 +118,20 @@ static const char *take_password(struct translation *translation, const char *va
     return check_password(value);
 }
 
+// CONFIG REWRITE repeats `requirepass` in the user's rule, as '#' and its SHA-256 hash.
+static bool is_hash_of_password(const struct translation *translation, const char *word)
+{
+    const char *password = find_value(translation, "requirepass");
+    if (word[0] != '#' || password == NULL || strlen(word + 1) != 2 * SHA256_BYTES)
+        return false;
+    struct sha256 sum = sha256_of(slice_of_text(password));
+    for (size_t i = 0; i < SHA256_BYTES; i++)
+        if (text_hex_value((uint8_t)word[1 + 2 * i]) != sum.bytes[i] / 16 ||
+            text_hex_value((uint8_t)word[2 + 2 * i]) != sum.bytes[i] % 16)
+            return false;
+    return true;
+}
+
 // An unrestricted user `default` is the same as `requirepass`.
 static const char *take_user(struct translation *translation,
                              const struct redis_directive *directive)
@@ -132,10 +148,11 @@ static const char *take_user(struct translation *translation,
         const char *word = directive->values[i];
         if (word[0] == '>' && word[1] != '\0')
             translation->user_password = word + 1;
-        else if (!is_choice(word, "on|nopass|~*|allkeys|+@all|allcommands|&*|allchannels|"
+        else if (!is_hash_of_password(translation, word) &&
+                 !is_choice(word, "alldbs|on|nopass|~*|allkeys|+@all|allcommands|&*|allchannels|"
                                   "sanitize-payload|skip-sanitize-payload"))
             return refusal;
-        logins += word[0] == '>' || is_choice(word, "nopass");
+        logins += word[0] == '>' || word[0] == '#' || is_choice(word, "nopass");
         is_enabled |= is_choice(word, "on");
         has_keys |= is_choice(word, "~*|allkeys");
         has_commands |= is_choice(word, "+@all|allcommands");
@@ -250,8 +267,9 @@ static const char *take_directory(struct translation *translation, const char *v
 
 static const char *take_snapshot(struct translation *translation, const char *value)
 {
-    translation->service->files.snapshot = value;
-    return NULL;
+    // With an empty name, Redis loads no snapshot, but an append-only file still needs the node's.
+    translation->service->files.snapshot = value[0] != '\0' ? value : "brusio-snapshot.rdb";
+    return strchr(value, '/') == NULL ? NULL : "it takes the name of a file; 'dir' has its path";
 }
 
 static const char *take_log(struct translation *translation, const char *value)
@@ -370,28 +388,55 @@ static const char *take_addresses(struct translation *translation,
     return directive->count > 0 ? NULL : "it needs an address";
 }
 
-// Appends the hosts of `bind` with the port. A wildcard covers the other hosts, so it replaces
-// them. One value may hold several hosts.
+enum { FAMILY_V4 = 1, FAMILY_V6 = 2 };
+
+struct bound_host {
+    struct slice name;
+    unsigned family;
+    bool is_wildcard;
+    bool is_optional;
+};
+
+// One value of `bind` may hold several hosts. Returns false at its end.
+static bool next_bound_host(const char **at, struct bound_host *out)
+{
+    *at += strspn(*at, " ");
+    if (**at == '\0')
+        return false;
+    out->is_optional = **at == '-';
+    *at += out->is_optional;
+    out->name = slice_of(*at, strcspn(*at, " "));
+    *at += out->name.length;
+    out->family = memchr(out->name.bytes, ':', out->name.length) != NULL ? FAMILY_V6 : FAMILY_V4;
+    out->is_wildcard = is_one_of(out->name, "*|0.0.0.0|::*|::|::0");
+    if (out->is_wildcard)
+        out->name = slice_of_text(out->family == FAMILY_V6 ? "::" : "0.0.0.0");
+    return true;
+}
+
+// Appends the hosts of `bind` with the port. A wildcard replaces the other hosts of its family.
 static void list_addresses(const struct redis_directive *bind, uint64_t port, struct buf *out)
 {
-    bool has_wildcard_v4 = false;
-    bool has_wildcard_v6 = bind == NULL;
-    for (size_t i = 0; bind != NULL && i < bind->count; i++) {
-        for (const char *at = bind->values[i]; *(at += strspn(at, " ")) != '\0';) {
-            const char *mark = *at == '-' ? "-" : "";
-            at += strlen(mark);
-            struct slice host = slice_of(at, strcspn(at, " "));
-            bool is_v6 = memchr(host.bytes, ':', host.length) != NULL;
-            has_wildcard_v4 |= is_one_of(host, "*|0.0.0.0");
-            has_wildcard_v6 |= is_one_of(host, "::*|::|::0");
-            buf_append_format(out, "%s%s%s%.*s%s:%" PRIu64, out->length > 0 ? "," : "", mark,
-                              is_v6 ? "[" : "", (int)host.length, at, is_v6 ? "]" : "", port);
-            at += host.length;
-        }
+    struct bound_host host;
+    unsigned wildcards = 0;
+    unsigned listed = 0; // the families whose wildcard is in `out`
+    for (size_t i = 0; bind != NULL && i < bind->count; i++)
+        for (const char *at = bind->values[i]; next_bound_host(&at, &host);)
+            wildcards |= host.is_wildcard ? host.family : 0;
+    if (bind == NULL || wildcards == (FAMILY_V4 | FAMILY_V6)) {
+        buf_append_format(out, ":%" PRIu64, port);
+        return;
     }
-    if (has_wildcard_v4 || has_wildcard_v6) {
-        buf_clear(out);
-        buf_append_format(out, "%s:%" PRIu64, has_wildcard_v6 ? "" : "0.0.0.0", port);
+    for (size_t i = 0; i < bind->count; i++) {
+        for (const char *at = bind->values[i]; next_bound_host(&at, &host);) {
+            bool is_v6 = host.family == FAMILY_V6;
+            if (((host.is_wildcard ? listed : wildcards) & host.family) != 0)
+                continue;
+            listed |= host.is_wildcard ? host.family : 0;
+            buf_append_format(out, "%s%s%s%.*s%s:%" PRIu64, out->length > 0 ? "," : "",
+                              host.is_optional ? "-" : "", is_v6 ? "[" : "", (int)host.name.length,
+                              (const char *)host.name.bytes, is_v6 ? "]" : "", port);
+        }
     }
 }
 
@@ -407,10 +452,20 @@ static const char *set_addresses(struct translation *translation, uint64_t port)
     return fits ? NULL : "it needs 1 to 15 addresses";
 }
 
+// The image of Redis 8 loads its own modules unasked, and CONFIG REWRITE then lists them.
+static const char *take_module(struct translation *translation,
+                               const struct redis_directive *directive)
+{
+    (void)translation;
+    bool is_bundled =
+        directive->count == 1 && slice_begins(slice_of_text(directive->values[0]),
+                                              slice_of_text("/usr/local/lib/redis/modules/"));
+    return is_bundled ? NULL : "modules are not supported";
+}
+
 // --- the table
 
 #define NO_FAILOVER "the nodes of a cluster replicate and fail over by themselves"
-#define USE_SLOW_LOG "use the slow log or the metrics"
 #define USE_REQUEST_MEMORY "the limit follows from BRUSIOD_REQUEST_MEMORY"
 
 // The first rule that matches applies. It has one of `take`, `take_all`, `same_as` and `refusal`,
@@ -463,23 +518,23 @@ static const struct rule {
 
     {"daemonize", .refusal = "the node must stay in the foreground", .usual = "no"},
     {"syslog-enabled", .refusal = "the node logs to standard error or to a file", .usual = "no"},
-    {"latency-monitor-threshold", .refusal = USE_SLOW_LOG, .usual = "0"},
-    {"latency-tracking", .refusal = USE_SLOW_LOG, .usual = "yes"},
-    {"latency-tracking-info-percentiles", .refusal = USE_SLOW_LOG, .usual = "50 99 99.9"},
     {"maxmemory-clients", .refusal = USE_REQUEST_MEMORY, .usual = "0"},
     {"proto-max-bulk-len", .refusal = USE_REQUEST_MEMORY, .usual = "512mb|536870912"},
     {"client-query-buffer-limit", .refusal = USE_REQUEST_MEMORY, .usual = "1gb|1073741824"},
     // These are the defaults of Redis 6 and 7. Neither affects the user `default`.
     {"acl-pubsub-default", .refusal = USE_TOKENS, .usual = "allchannels|resetchannels"},
     {"tracking-table-max-keys", .refusal = "set it with CONFIG SET", .usual = "1000000"},
-    {"oom-score-adj", .refusal = "set the container's oom_score_adj", .usual = "no"},
     {"cluster-enabled", .refusal = "set BRUSIOD_REDIS_CLUSTER instead", .usual = "no"},
     {"sentinel", .refusal = "set BRUSIOD_SENTINEL on the nodes instead"},
     {"replicaof", .refusal = NO_FAILOVER},
     {"slaveof", .refusal = NO_FAILOVER},
     {"min-*-to-write", .refusal = "set BRUSIOD_MIN_IN_SYNC instead", .usual = "0"},
     {"aclfile", .refusal = USE_TOKENS, .usual = ""}, // redis_config.h reads a file
-    {"loadmodule", .refusal = "modules are not supported"},
+    {"import-mode", .refusal = "keys always expire", .usual = "no"},
+    {"rdma-port", .refusal = "RDMA is not supported", .usual = "0"},
+    {"socket-mark-id", .refusal = "mark the container's packets in the firewall", .usual = "0"},
+    {"unixsocketgroup", .refusal = "run the container with that group", .usual = ""},
+    {"loadmodule", .take_all = take_module, .accumulates = true},
     {"enable-*", .refusal = "DEBUG, modules and protected settings do not exist", .usual = "no"},
 };
 
@@ -490,16 +545,19 @@ static const char ignored_patterns[] =
     "sanitize-dump-payload tcp-keepalive tcp-backlog "
     // These apply to features that do not exist, or whose use the rules refuse.
     "repl-* replica-* slave-* min-*-max-lag masterauth masteruser primaryauth primaryuser "
-    "dual-channel-* cluster-* acllog-* oom-score-adj-values syslog-* array-* stream-idmp-* "
-    "commandlog-* "
+    "dual-channel-* cluster-* acllog-* syslog-* array-* stream-idmp-* "
+    "commandlog-* bind-source-addr propagation-error-behavior slot-migration-* vset-* rdma-bind "
+    "rdma-completion-vector rdma-rx-size "
     // These tune the memory and the process of Redis.
     "*-max-listpack-* *-max-ziplist-* set-max-intset-entries list-compress-depth "
     "hll-sparse-max-bytes stream-node-max-* lazyfree-* active* lfu-* maxmemory-samples "
-    "maxmemory-eviction-tenacity client-output-buffer-limit io-threads-do-reads hz dynamic-hz "
+    "maxmemory-eviction-tenacity client-output-buffer-limit hz dynamic-hz "
     "jemalloc-bg-thread disable-thp always-show-logo set-proc-title proc-title-template pidfile "
     "supervised locale-collate ignore-warnings hide-user-data-from-log crash-* *cpulist "
     "max-new-*-per-cycle prefetch-batch-max-size log-timestamp-format "
-    "extended-redis-compatibility ";
+    "extended-redis-compatibility latency-* oom-score-adj* key-memory-histograms lookahead mptcp "
+    "hash-seed io-threads-* events-per-io-thread min-io-threads-* availability-zone log-format "
+    "slowlog-entry-max-* ";
 
 static bool is_ignored(struct slice name)
 {
@@ -524,7 +582,7 @@ bool redis_service_owns_option(const char *argument)
     struct slice name = slice_of(argument + 2, strcspn(argument + 2, " ="));
     return (find_rule(name) != NULL || setting_find_redis_name(name) != NULL || is_ignored(name) ||
             is_one_of(name, "include")) &&
-           !is_one_of(name, "sentinel|io-threads");
+           !is_one_of(name, "sentinel|io-threads|log-format");
 }
 
 static bool has_usual_value(const struct rule *rule, const struct redis_directive *directive)

@@ -13,7 +13,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { FOLLOW_INTERVAL_S = 1, TIME_LIMIT_ATTEMPTS = 60 };
+enum {
+    FOLLOW_INTERVAL_NS = 250 * 1000 * 1000,
+    STOPPING_INTERVAL_NS = 10 * 1000 * 1000,
+    TIME_LIMIT_ATTEMPTS = 60
+};
 
 // Like fork, but the child has the usual signal mask, and is killed with the supervisor.
 static pid_t fork_dependent(const sigset_t *blocked)
@@ -89,8 +93,11 @@ int supervisor_run(char *const *daemon, struct redis_record *record, const char 
     }
     if (time_limit != NULL && fork_dependent(&signals) == 0)
         set_time_limit(time_limit, home);
+    struct timespec interval = {.tv_nsec = FOLLOW_INTERVAL_NS};
     for (bool has_ended = false; !has_ended;) {
-        int number = sigtimedwait(&signals, NULL, &(struct timespec){.tv_sec = FOLLOW_INTERVAL_S});
+        int number = sigtimedwait(&signals, NULL, &interval);
+        if (number == SIGTERM || number == SIGINT) // a kill may follow at any time
+            interval.tv_nsec = STOPPING_INTERVAL_NS;
         if (number > 0 && number != SIGCHLD)
             (void)kill(node, number);
         has_ended = reap_children(node, &status);

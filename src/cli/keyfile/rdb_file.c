@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "cli/keyfile/libraries.h"
+#include "redis_format/rdb_placeholder.h"
 #include "redis_format/rdb_value.h"
 #include "model/request.h"
 
@@ -270,6 +271,11 @@ static void read_snapshot(struct rdb_parser *parser, struct input input)
 enum err rdb_file_read(struct key_reader *reader, size_t count)
 {
     struct rdb_parser parser = {.reader = reader, .value.context = &parser};
+    if (rdb_placeholder_is(input_peek(&reader->input, RDB_PLACEHOLDER_BYTES_MAX)))
+        return errmsg_set(&reader->problem, ERR_INVALID,
+                          "the file has no keys, because its node ended while it saved them. Start "
+                          "that node again, or use the previous snapshot, which has the suffix %s",
+                          RDB_OUTDATED_SUFFIX);
     buf_init(&parser.key, LONG_KEY_BYTES_MAX);
     chunker_init(&parser.chunker, reader->now_ms, visit, &parser);
     reader->report.is_of_snapshot = true;

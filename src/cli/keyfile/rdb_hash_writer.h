@@ -7,9 +7,7 @@
 
 #include "cli/keyfile/rdb_output.h"
 #include "model/chunk.h"
-
-// Redis and Valkey encode the TTLs of fields differently, and neither reads the other's encoding.
-enum rdb_dialect { RDB_DIALECT_REDIS, RDB_DIALECT_VALKEY };
+#include "redis_format/rdb_target.h"
 
 struct rdb_hash_writer {
     enum rdb_dialect dialect;

@@ -9,9 +9,10 @@
 #include "redis_format/rdb.h"
 
 struct rdb_output {
-    struct buf pending; // the caller appends here, and calls rdb_output_drain after each record
-    uint64_t version;   // the oldest that can hold the records so far
-    int write_errno;    // of the first failed write, or 0
+    struct buf pending;    // the caller appends here, and calls rdb_output_drain after each record
+    uint64_t version;      // the oldest that can hold the records so far
+    bool depends_on_links; // a record needs a server with the same enum listpack_links
+    int write_errno;       // of the first failed write, or 0
 
     FILE *file;        // borrowed
     uint64_t length;   // of the records in the file

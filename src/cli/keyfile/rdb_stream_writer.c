@@ -59,9 +59,14 @@ static void release_owners(struct rdb_stream_owners *owners)
     spool_release(&owners->pending);
 }
 
-void rdb_stream_writer_init(struct rdb_stream_writer *writer)
+static bool writes_counters(const struct rdb_stream_writer *writer)
 {
-    *writer = (struct rdb_stream_writer){0};
+    return writer->target->version_max >= RDB_VERSION_REDIS_7;
+}
+
+void rdb_stream_writer_init(struct rdb_stream_writer *writer, const struct rdb_target *target)
+{
+    *writer = (struct rdb_stream_writer){.target = target, .node.links = target->links};
     buf_init(&writer->node.entries, SIZE_MAX);
     spool_init(&writer->nodes);
     buf_init(&writer->first_id, SIZE_MAX);
@@ -122,13 +127,15 @@ static void add_owner(struct rdb_stream_owners *owners, struct owner_id id, size
     buf_append(&owners->owners, &owner, sizeof owner);
 }
 
-static void collect_group(struct rdb_stream_owners *groups, struct slice name, struct cursor *value)
+static void collect_group(struct rdb_stream_writer *writer, struct slice name, struct cursor *value)
 {
+    struct rdb_stream_owners *groups = &writer->groups;
     size_t offset = groups->heads.length;
     const struct owner_id id = {.group = cursor_varint(value)};
     rdb_append_string(&groups->heads, name);
     transcode_id(&groups->heads, value);
-    rdb_append_length(&groups->heads, cursor_varint(value) - 1); // entries read; -1 is unknown
+    if (writes_counters(writer))
+        rdb_append_length(&groups->heads, cursor_varint(value) - 1); // entries read; -1 is unknown
     add_owner(groups, id, offset);
 }
 
@@ -188,7 +195,7 @@ bool rdb_stream_writer_add(struct rdb_stream_writer *writer, const struct chunk_
         collect_entry(writer, &key, item->value);
         break;
     case PART_GROUPS:
-        collect_group(&writer->groups, item->key, &value);
+        collect_group(writer, item->key, &value);
         break;
     case PART_CONSUMERS:
         collect_consumer(&writer->consumers, &key, &value);
@@ -276,6 +283,8 @@ static bool write_counters(const struct rdb_stream_writer *writer, struct buf *o
     struct cursor metadata = cursor_of(buf_slice(&writer->metadata));
     rdb_append_length(out, writer->length);
     transcode_id(out, &metadata); // the last ID
+    if (!writes_counters(writer))
+        return !metadata.failed;
     if (writer->length == 0) {
         rdb_append_length(out, 0);
         rdb_append_length(out, 0);
@@ -291,8 +300,10 @@ enum err rdb_stream_writer_finish(struct rdb_stream_writer *writer, struct slice
 {
     if (writer->node.count > 0)
         spool_node(writer);
-    rdb_output_require(output, RDB_VERSION_REDIS_7);
-    buf_append_u8(&output->pending, RDB_STREAM_2);
+    output->depends_on_links |= writer->node.depends_on_links;
+    if (writes_counters(writer))
+        rdb_output_require(output, RDB_VERSION_REDIS_7);
+    buf_append_u8(&output->pending, writes_counters(writer) ? RDB_STREAM_2 : RDB_STREAM_1);
     rdb_append_string(&output->pending, key);
     rdb_append_length(&output->pending, writer->node_count);
     rdb_output_copy(output, &writer->nodes, UINT64_MAX);
@@ -303,6 +314,6 @@ enum err rdb_stream_writer_finish(struct rdb_stream_writer *writer, struct slice
     if (error == ERR_OK)
         error = spool_reset(&writer->consumers.pending, detail);
     rdb_stream_writer_release(writer);
-    rdb_stream_writer_init(writer);
+    rdb_stream_writer_init(writer, writer->target);
     return error == ERR_OK && !is_consistent ? ERR_CORRUPT : error;
 }

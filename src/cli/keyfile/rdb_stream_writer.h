@@ -1,5 +1,6 @@
 // Converts the items of a stream (core/tree/stream.h) to an RDB value in the encoding of Redis 7.0,
-// which lacks only the time at which each consumer was last active.
+// which lacks only the time at which each consumer was last active. That of Redis 5 also lacks the
+// counters from which a group's lag follows.
 //
 // The writer keeps the groups and consumers in memory, and spools the entries and pending entries.
 #ifndef BRUSIO_CLI_KEYFILE_RDB_STREAM_WRITER_H
@@ -8,6 +9,7 @@
 #include "cli/keyfile/rdb_output.h"
 #include "model/chunk.h"
 #include "redis_format/rdb_stream.h"
+#include "redis_format/rdb_target.h"
 
 // The groups or the consumers of a stream, with their pending entries.
 struct rdb_stream_owners {
@@ -18,7 +20,8 @@ struct rdb_stream_owners {
 };
 
 struct rdb_stream_writer {
-    struct rdb_stream_node node; // the latest entries
+    const struct rdb_target *target; // borrowed
+    struct rdb_stream_node node;     // the latest entries
     struct spool nodes;
     uint64_t node_count;
     uint64_t length;
@@ -28,7 +31,7 @@ struct rdb_stream_writer {
     struct rdb_stream_owners consumers;
 };
 
-void rdb_stream_writer_init(struct rdb_stream_writer *writer);
+void rdb_stream_writer_init(struct rdb_stream_writer *writer, const struct rdb_target *target);
 void rdb_stream_writer_release(struct rdb_stream_writer *writer);
 
 // Returns false if the item is malformed.

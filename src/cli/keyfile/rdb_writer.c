@@ -1,6 +1,7 @@
 #include "cli/keyfile/rdb_writer.h"
 
 #include "base/score.h"
+#include "cli/keyfile/lua_globals.h"
 
 static void append_property_name(struct buf *out, const char *name)
 {
@@ -9,14 +10,14 @@ static void append_property_name(struct buf *out, const char *name)
 }
 
 void rdb_writer_init(struct rdb_writer *writer, FILE *file, const char *path,
-                     enum rdb_dialect dialect, uint64_t now_ms)
+                     const struct rdb_target *target, uint64_t now_ms)
 {
     struct buf *out = &writer->output.pending;
-    *writer = (struct rdb_writer){.path = path, .database = UINT64_MAX};
+    *writer = (struct rdb_writer){.target = target, .path = path, .database = UINT64_MAX};
     rdb_output_init(&writer->output, file);
     spool_init(&writer->elements);
-    rdb_hash_writer_init(&writer->hash, dialect);
-    rdb_stream_writer_init(&writer->stream);
+    rdb_hash_writer_init(&writer->hash, target->dialect);
+    rdb_stream_writer_init(&writer->stream, target);
     append_property_name(out, RDB_WRITER_MARK);
     rdb_append_integer_string(out, 1);
     append_property_name(out, "ctime");
@@ -140,12 +141,15 @@ static void write_string_entry(struct rdb_writer *writer, const struct snapshot_
 }
 
 // The record of a library begins with its code (core/command/function_store.c).
-static enum err write_library_entry(struct rdb_output *output, struct slice record)
+static enum err write_library_entry(struct rdb_writer *writer, struct slice record)
 {
+    struct rdb_output *output = &writer->output;
     struct cursor in = cursor_of(record);
+    struct slice code = cursor_counted(&in);
+    writer->uses_valkey_api |= lua_globals_has(code, "server");
     rdb_output_require(output, RDB_VERSION_REDIS_7);
     buf_append_u8(&output->pending, RDB_FUNCTION_LIBRARY);
-    rdb_append_string(&output->pending, cursor_counted(&in));
+    rdb_append_string(&output->pending, code);
     return in.failed ? ERR_CORRUPT : ERR_OK;
 }
 
@@ -164,7 +168,7 @@ enum err rdb_writer_add(struct rdb_writer *writer, const struct snapshot_entry *
     if (entry->type == VALUE_STRING)
         write_string_entry(writer, entry);
     else if (entry->type == SNAPSHOT_LIBRARY)
-        error = write_library_entry(&writer->output, entry->value);
+        error = write_library_entry(writer, entry->value);
     else if (value_type_has_chunks(entry->type))
         error = write_chunk_entry(writer, entry, detail);
     else
@@ -176,8 +180,62 @@ enum err rdb_writer_add(struct rdb_writer *writer, const struct snapshot_entry *
     return error == ERR_OK ? check_writes(writer, detail) : error;
 }
 
+// Returns why the target cannot load the file, or NULL. Without a release, the target only chooses
+// between encodings, so one of the two servers suffices.
+static const char *find_obstacle(const struct rdb_writer *writer)
+{
+    const struct rdb_target *target = writer->target;
+    uint64_t version = writer->output.version;
+    if (writer->uses_valkey_api && target->dialect == RDB_DIALECT_REDIS &&
+        (target->names_release || version == RDB_VERSION_REDIS_7_4))
+        return "a function library uses the Lua object 'server', which Redis lacks; use 'redis' in "
+               "its code, or pass --rdb valkey";
+    if (version <= target->version_max)
+        return NULL;
+    return version == RDB_VERSION_REDIS_7
+               ? "function libraries need Redis 7.0; delete them, or name a later release in --rdb"
+               : "hash fields have TTLs, which need Redis 7.4 or Valkey 9; remove them with "
+                 "HPERSIST, or name a later release in --rdb";
+}
+
 enum err rdb_writer_finish(struct rdb_writer *writer, struct errmsg *detail)
 {
+    const char *obstacle = find_obstacle(writer);
+    if (obstacle != NULL && !writer->target->accepts_any)
+        return errmsg_set(detail, ERR_INVALID, "the server could not load the file: %s", obstacle);
     rdb_output_finish(&writer->output);
     return check_writes(writer, detail);
+}
+
+void rdb_writer_describe_servers(const struct rdb_writer *writer, struct buf *out)
+{
+    uint64_t version = writer->output.version;
+    bool needs_short =
+        writer->output.depends_on_links && writer->target->links == LISTPACK_LINKS_SHORT;
+    bool suits_redis = version != RDB_VERSION_VALKEY_9 && !writer->uses_valkey_api;
+    bool suits_valkey = version != RDB_VERSION_REDIS_7_4;
+    if (suits_redis)
+        buf_append_format(out, "Redis %s or later%s",
+                          needs_short                      ? "8.8"
+                          : version == RDB_VERSION_REDIS_5 ? "5"
+                          : version == RDB_VERSION_REDIS_7 ? "7.0"
+                                                           : "7.4",
+                          suits_valkey ? ", and " : "");
+    if (suits_valkey)
+        buf_append_format(out, "Valkey%s",
+                          needs_short                       ? " 9.1 or later"
+                          : version == RDB_VERSION_VALKEY_9 ? " 9 or later"
+                                                            : "");
+    if (!suits_redis && !suits_valkey)
+        buf_append_format(out, "Brusio only");
+    if (writer->output.depends_on_links)
+        buf_append_format(out, needs_short
+                                   ? "; because of the size of a stream value, name an older "
+                                     "release in --rdb, such as --rdb redis-7.2"
+                                   : ", but not for Redis 8.8, Valkey 9.1 or later, because "
+                                     "of the size of a stream value");
+    if (!suits_valkey)
+        buf_append_format(out, "; hash fields have TTLs, so Valkey needs --rdb valkey");
+    if (writer->uses_valkey_api)
+        buf_append_format(out, "; a function library uses the Lua object 'server'");
 }

@@ -55,7 +55,8 @@ static enum err add_endpoint(struct target *target, const struct settings *setti
     else if (uses_tls)
         snprintf(endpoint, sizeof endpoint, "https://localhost:%u", port);
     else
-        snprintf(endpoint, sizeof endpoint, "http://127.0.0.1:%u", port);
+        snprintf(endpoint, sizeof endpoint, "http://%s:%u",
+                 slice_equal(host, slice_of_text("::")) ? "[::1]" : "127.0.0.1", port);
     return port != 0 ? target_add(target, endpoint, detail)
                      : errmsg_set(detail, ERR_INVALID,
                                   "the local node's setting 'http' has no fixed port; pass its "

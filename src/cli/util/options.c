@@ -198,9 +198,10 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_IGNORE] = SPEC_TEXT("ignore", "CODE,...",
                                 "accept the losses or differences that have\n"
                                 "these codes"),
-    [OPTION_RDB] = SPEC_CHOICE("rdb", "redis|valkey",
-                               "write an RDB file for this server, whatever\n"
-                               "its name (default for *.rdb: redis)"),
+    [OPTION_RDB] = SPEC_TEXT("rdb", "SERVER",
+                             "write an RDB file, whatever its name, for\n"
+                             "redis, valkey or a release such as redis-6.2\n"
+                             "(default for *.rdb: redis)"),
     [OPTION_COMPLETE] = SPEC_FLAG("complete", "write no RDB file if it would omit anything"),
     [OPTION_SINCE] = SPEC_TEXT("since", "PEER|all",
                                "export only the writes that PEER lacks;\n"

@@ -53,6 +53,24 @@ bool ip_address_is_loopback(const union ip_address *address)
     return address->any.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&address->six.sin6_addr);
 }
 
+bool ip_address_is_private(const union ip_address *address)
+{
+    static const struct {
+        sa_family_t family;
+        unsigned start; // the first two bytes
+        unsigned bits;
+    } ranges[] = {{AF_INET, 10 << 8, 8},         {AF_INET, 172 << 8 | 16, 12},
+                  {AF_INET, 192 << 8 | 168, 16}, {AF_INET, 100 << 8 | 64, 10},
+                  {AF_INET, 169 << 8 | 254, 16}, {AF_INET, 198 << 8 | 18, 15},
+                  {AF_INET6, 0xfc00, 7},         {AF_INET6, 0xfe80, 10}};
+    const uint8_t *bytes = ip_address_bytes(address).bytes;
+    for (size_t i = 0; bytes != NULL && i < sizeof ranges / sizeof *ranges; i++)
+        if (address->any.sa_family == ranges[i].family &&
+            ((unsigned)(bytes[0] << 8 | bytes[1]) ^ ranges[i].start) >> (16 - ranges[i].bits) == 0)
+            return true;
+    return false;
+}
+
 struct slice ip_address_bytes(const union ip_address *address)
 {
     if (address->any.sa_family == AF_INET)

@@ -22,6 +22,8 @@ union ip_address ip_address_of(const struct sockaddr *address);
 bool ip_address_parse(struct slice text, union ip_address *out);
 
 bool ip_address_is_loopback(const union ip_address *address);
+// Returns whether it is in a range for private or test networks, carrier NAT or a single link.
+bool ip_address_is_private(const union ip_address *address);
 
 // Returns the 4 or 16 bytes in network order, or none for AF_UNSPEC. Borrows from `address`.
 struct slice ip_address_bytes(const union ip_address *address);

@@ -54,21 +54,41 @@ static void set_accepted_options(int fd)
                          sizeof options[i].value);
 }
 
-static int open_at(const struct addrinfo *place)
+static int open_at(const struct addrinfo *place, bool has_both_families)
 {
     int fd = socket(place->ai_family, place->ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC,
                     place->ai_protocol);
     if (fd < 0)
         return -1;
     int yes = 1;
+    int is_ipv6_only = !has_both_families;
     set_accepted_options(fd);
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
+    if ((place->ai_family != AF_INET6 ||
+         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &is_ipv6_only, sizeof is_ipv6_only) == 0) &&
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
         bind(fd, place->ai_addr, place->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0)
         return fd;
     int reason = errno;
     close(fd);
     errno = reason;
     return -1;
+}
+
+static int open_first(const struct addrinfo *places, int family, bool has_both_families)
+{
+    int fd = -1;
+    errno = EAFNOSUPPORT;
+    for (const struct addrinfo *place = places; place != NULL && fd < 0; place = place->ai_next)
+        if (family == AF_UNSPEC || place->ai_family == family)
+            fd = open_at(place, has_both_families);
+    return fd;
+}
+
+// One IPv6 socket serves both families, if the machine has IPv6.
+static int open_everywhere(const struct addrinfo *wildcards)
+{
+    int fd = open_first(wildcards, AF_INET6, true);
+    return fd >= 0 || errno == EADDRINUSE ? fd : open_first(wildcards, AF_INET, false);
 }
 
 static uint16_t port_of(int fd)
@@ -98,8 +118,7 @@ enum err listener_open(const char *address, int *fd, uint16_t *port, struct errm
     if (problem != 0)
         return errmsg_set(detail, ERR_NETWORK, "cannot resolve \"%s\": %s", address,
                           gai_strerror(problem));
-    for (const struct addrinfo *place = places; place != NULL && *fd < 0; place = place->ai_next)
-        *fd = open_at(place);
+    *fd = host[0] == 0 ? open_everywhere(places) : open_first(places, AF_UNSPEC, false);
     enum err error = ERR_OK;
     if (*fd < 0)
         error =

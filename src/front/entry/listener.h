@@ -7,9 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-// "host:port", "[IPv6 address]:port" or ":port" for all addresses; port 0 picks a free one. Gives a
-// descriptor that does not block, to be closed by the caller, and its port. ERR_INVALID (the text)
-// or ERR_NETWORK.
+// "host:port", "[IPv6 address]:port" or ":port" for all addresses; port 0 picks a free one. The
+// hosts 0.0.0.0 and [::] each cover only their own family. Gives a descriptor that does not block,
+// to be closed by the caller, and its port. ERR_INVALID (the text) or ERR_NETWORK.
 WARN_UNUSED enum err listener_open(const char *address, int *fd, uint16_t *port,
                                    struct errmsg *detail);
 

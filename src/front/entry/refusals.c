@@ -1,6 +1,7 @@
 #include "front/entry/refusals.h"
 
 #include "base/log.h"
+#include "front/entry/ip_address.h"
 
 #include <arpa/inet.h>
 #include <inttypes.h>
@@ -8,11 +9,9 @@
 
 static void write_address(const struct sockaddr *address, char out[INET6_ADDRSTRLEN])
 {
-    const struct sockaddr_in *four = (const void *)address;
-    const struct sockaddr_in6 *six = (const void *)address;
-    const void *bytes = address->sa_family == AF_INET ? (const void *)&four->sin_addr
-                                                      : (const void *)&six->sin6_addr;
-    if (inet_ntop(address->sa_family, bytes, out, INET6_ADDRSTRLEN) == NULL)
+    union ip_address ip = ip_address_of(address);
+    if (ip.any.sa_family == AF_UNSPEC ||
+        inet_ntop(ip.any.sa_family, ip_address_bytes(&ip).bytes, out, INET6_ADDRSTRLEN) == NULL)
         snprintf(out, INET6_ADDRSTRLEN, "%s",
                  address->sa_family == AF_UNIX ? "a client of the Unix socket"
                                                : "an unknown address");

@@ -32,6 +32,7 @@ struct daemon_options {
     struct resp_settings redis;
     char redis_password[SECRET_BYTES_MAX + 1];
     char redis_snapshot_file[PATH_MAX]; // the text of redis.snapshot_file
+    const char *redis_snapshot_format;  // see rdb_target_parse; NULL for the default
     unsigned io_threads;
     const char *peer_listen;
     bool roams;    // a roaming peer, no member

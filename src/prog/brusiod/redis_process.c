@@ -4,6 +4,8 @@
 #include "base/address.h"
 #include "base/check.h"
 #include "prog/brusiod/defaults_note.h"
+#include "prog/brusiod/outdated_snapshot.h"
+#include "redis_format/rdb_target.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -86,11 +88,14 @@ static char **exporter_environment(const struct buf *own)
 static int spawn_exporter(struct redis_process *process, char *program, char **environment)
 {
     char command[] = "export";
-    char format[] = "--rdb=redis";
+    const char *server = process->options->redis_snapshot_format;
+    char format[sizeof "--rdb=+" + RDB_TARGET_TEXT_BYTES];
     char complete[] = "--complete";
     char file[PATH_MAX];
     char *const arguments[] = {program, command, format, complete, file, NULL};
     posix_spawn_file_actions_t actions;
+    // A file that the server refuses is better than an outdated one that it loads.
+    snprintf(format, sizeof format, "--rdb=%s+", server != NULL ? server : "redis");
     snprintf(file, sizeof file, "%s", process->options->redis.snapshot_file);
     CHECK(posix_spawn_file_actions_init(&actions) == 0);
     CHECK(posix_spawn_file_actions_adddup2(&actions, process->errors, STDERR_FILENO) == 0);
@@ -161,6 +166,8 @@ static enum err poll_exporter(void *self, struct errmsg *detail)
         error = errmsg_set(detail, ERR_IO, "cannot wait for brusio export: %s", strerror(errno));
     else if (status != 0)
         error = describe_exporter_failure(process, status, detail);
+    else
+        outdated_snapshot_remove(process->options->redis.snapshot_file);
     forget_exporter(process);
     return error;
 }
@@ -184,6 +191,18 @@ static uint64_t snapshot_file_time_s(void *self)
     return stat(process->options->redis.snapshot_file, &file) == 0 ? (uint64_t)file.st_mtime : 0;
 }
 
+static void retire_snapshot_file(void *self)
+{
+    const struct redis_process *process = self;
+    outdated_snapshot_retire(process->options->redis.snapshot_file);
+}
+
+static bool is_snapshot_file_retired(void *self)
+{
+    const struct redis_process *process = self;
+    return outdated_snapshot_is_retired(process->options->redis.snapshot_file);
+}
+
 static void keep_applied_defaults(void *self, const struct applied_defaults *applied)
 {
     const struct redis_process *process = self;
@@ -201,6 +220,8 @@ struct resp_process redis_process_port(struct redis_process *process)
     static const struct resp_process_ops ops = {.start_save = start_exporter,
                                                 .poll_save = poll_exporter,
                                                 .snapshot_time_s = snapshot_file_time_s,
+                                                .retire_snapshot = retire_snapshot_file,
+                                                .is_snapshot_retired = is_snapshot_file_retired,
                                                 .keep_defaults = keep_applied_defaults,
                                                 .request_stop = send_own_sigterm};
     return (struct resp_process){&ops, process};

@@ -8,6 +8,7 @@
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/topology/sentinel.h"
 #include "prog/brusiod/daemon_addresses.h"
+#include "redis_format/rdb_target.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -224,6 +225,18 @@ static bool take_snapshot_file(const char *text, struct daemon_options *out)
     out->redis.snapshot_file = path;
     return (length < PATH_MAX && path[length - 1] != '/') ||
            option_refuse("--redis-snapshot-file takes the path of a file", text);
+}
+
+static bool take_snapshot_format(const char *text, struct daemon_options *out)
+{
+    struct rdb_target target;
+    out->redis_snapshot_format = text;
+    if (rdb_target_parse(text, &target) && !target.accepts_any)
+        return true;
+    return option_refuse(
+        "--redis-snapshot-format takes redis or valkey, with or without a release, "
+        "such as redis-6.2",
+        text);
 }
 
 // --- the table

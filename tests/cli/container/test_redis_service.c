@@ -64,6 +64,9 @@ TEST(test_redis_service__command_lines_become_options)
         {{"--bind", "0.0.0.0"}, "addresses=0.0.0.0:6379"},
         {{"--bind", "* -::*"}, "addresses=:6379"},
         {{"--bind", "-::1", "127.0.0.1", "--port", "7"}, "addresses=-[::1]:7,127.0.0.1:7"},
+        {{"--bind", "::"}, "addresses=[::]:6379"},
+        {{"--bind", "127.0.0.1 ::1 ::*"}, "addresses=127.0.0.1:6379,[::]:6379"},
+        {{"--bind", "*", "10.0.0.1", "::1", "0.0.0.0"}, "addresses=0.0.0.0:6379,[::1]:6379"},
         {{"--bind", "::1"}, "addresses=[::1]:6379"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct redis_config config = {0};
@@ -106,6 +109,10 @@ TEST(test_redis_service__directives_combine_as_in_redis)
          "--redis-disabled-commands=FLUSHALL,KEYS"},
         {"user default on >secret ~* &* +@all\nrequirepass old", "password=secret"},
         {"user default on nopass allkeys allcommands", ""},
+        {"requirepass secret\nuser default on sanitize-payload "
+         "#2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b ~* &* alldbs +@all",
+         "password=secret"},
+        {"latency-tracking no\nlatency-monitor-threshold 100\noom-score-adj yes\nlookahead 8", ""},
         {"tls-port 0\ntls-cert-file a\ntls-ciphers b", ""},
         {"port 0\ntls-port 7\ntls-cert-file a\ntls-key-file /b\ntls-auth-clients no",
          "--https-certificate=/data/a --https-key=/b --redis-tls addresses=:7"},
@@ -161,7 +168,7 @@ TEST(test_redis_service__a_setting_without_an_equivalent_is_refused_by_name)
                                         "appendonly true",
                                         "protected-mode on",
                                         "hz 10 requirepass secret",
-                                        "latency-monitor-threshold 100",
+                                        "dbfilename a/b.rdb",
                                         "daemonize yes",
                                         "timeout soon",
                                         "databases 17",

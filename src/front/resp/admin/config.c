@@ -1,4 +1,5 @@
-// CONFIG, with the settings that Redis clients and tools ask for.
+#include "front/resp/admin/config.h"
+
 #include "base/address.h"
 #include "base/byte_size.h"
 #include "base/glob.h"
@@ -125,14 +126,21 @@ static void get_policy(const struct client *client, struct buf *out)
     buf_append_format(out, "%s", eviction_policy_names[database_limit_get(client).eviction]);
 }
 
-// Subscribers of notification channels get these events whatever the setting. Spring tries to
-// enable those that are not reported, and does not start if its token may not.
+// Subscribers of notification channels get all classes but these two, whatever the setting.
+static bool is_in_effect(const struct client *client, uint8_t letter)
+{
+    return (letter != 'm' && letter != 'n') ||
+           strchr(client->resp->topics->notices, letter) != NULL;
+}
+
+// Spring tries to enable the events that are not reported.
 static void get_notices(const struct client *client, struct buf *out)
 {
-    const char *notices = client->resp->topics->notices;
-    if (!role_includes(client->access.permit.role, ROLE_ADMIN))
-        notices = strchr(notices, 'n') != NULL ? "AKEn" : "AKE";
-    buf_append_format(out, "%s", notices);
+    if (role_includes(client->access.permit.role, ROLE_ADMIN))
+        buf_append_format(out, "%s", client->resp->topics->notices);
+    else
+        buf_append_format(out, "AKE%s%s", is_in_effect(client, 'm') ? "m" : "",
+                          is_in_effect(client, 'n') ? "n" : "");
 }
 
 static void get_port(const struct client *client, struct buf *out)
@@ -422,6 +430,18 @@ static void set_node_settings(struct client *client)
     writer_status(&client->out, "OK");
 }
 
+bool config_asks_for_current_events(const struct client *client)
+{
+    if (client_argument_count(client) != 4 ||
+        !client_argument_is(client, 2, "notify-keyspace-events"))
+        return false;
+    struct slice letters = client_argument(client, 3);
+    for (size_t i = 0; i < letters.length; i++)
+        if (!is_in_effect(client, letters.bytes[i]))
+            return false;
+    return true;
+}
+
 // The database's settings go first, because only their change can fail.
 static void config_set(struct client *client)
 {
@@ -429,7 +449,9 @@ static void config_set(struct client *client)
     struct changes changes;
     if (!read_changes(client, &changes))
         return;
-    if (keyspace_options_differences(&current, &changes.options) == 0)
+    if (!role_includes(client->access.permit.role, ROLE_ADMIN))
+        writer_status(&client->out, "OK"); // see config_asks_for_current_events
+    else if (keyspace_options_differences(&current, &changes.options) == 0)
         set_node_settings(client);
     else if (client->database != 0 && client_keyspace_id(client) == KEYSPACE_NOT_CREATED)
         new_database_create(client, config_set, client_end_work);

@@ -10,6 +10,7 @@
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/pubsub/tracking.h"
 #include "front/resp/topology/roles.h"
+#include "redis_format/resp.h"
 
 #include <inttypes.h>
 #include <stdio.h>

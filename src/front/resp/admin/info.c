@@ -15,6 +15,7 @@
 #include "front/resp/stats/stats.h"
 #include "front/resp/topology/roles.h"
 #include "front/resp/topology/sentinel.h"
+#include "redis_format/resp.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -39,6 +39,8 @@ void saves_init(struct resp *resp)
         resp->settings.snapshot_file != NULL ? process->ops->snapshot_time_s(process->self) : 0;
     *resp->saves = (struct saves){.saved_us = resp->began_us,
                                   .saved_time_s = time_s != 0 ? time_s : resp_utc_ms(resp) / 1000};
+    resp->saves->has_found_retired =
+        time_s != 0 && process->ops->is_snapshot_retired(process->self);
 }
 
 // --- running saves
@@ -73,10 +75,24 @@ static void end_save(struct resp *resp, enum err error)
              saves->duration_us / 1000);
 }
 
+// The node may have crashed after writes that the file lacks, so its start counts as a change.
+static uint64_t count_unsaved_changes(const struct resp *resp)
+{
+    return count_writes(resp) - resp->saves->saved_writes + (resp->saves->succeeded == 0);
+}
+
+static void retire_if_outdated(const struct resp *resp)
+{
+    if (count_unsaved_changes(resp) > 0)
+        resp->process.ops->retire_snapshot(resp->process.self);
+}
+
 static void begin_save(struct resp *resp)
 {
     struct saves *saves = resp->saves;
     CHECK(!is_saving(saves));
+    if (resp->holds_commands) // a save that was running may have replaced the placeholder
+        retire_if_outdated(resp);
     saves->started++;
     saves->started_us = resp_now_us(resp);
     saves->started_writes = count_writes(resp);
@@ -85,15 +101,15 @@ static void begin_save(struct resp *resp)
         end_save(resp, error);
 }
 
-// The node may have crashed after writes that the file lacks, so its start counts as a change.
 static bool is_save_point_due(const struct resp *resp)
 {
     const struct saves *saves = resp->saves;
-    uint64_t changes = count_writes(resp) - saves->saved_writes + (saves->succeeded == 0);
-    return resp->run_us >= saves->resume_us && !resp->holds_commands &&
-           host_is_serving(resp->host) &&
+    if (resp->run_us < saves->resume_us || resp->holds_commands || !host_is_serving(resp->host))
+        return false;
+    return (saves->has_found_retired && saves->succeeded == 0) ||
            save_points_are_reached(&resp->settings.save_points,
-                                   (resp_now_us(resp) - saves->saved_us) / US_PER_S, changes);
+                                   (resp_now_us(resp) - saves->saved_us) / US_PER_S,
+                                   count_unsaved_changes(resp));
 }
 
 void saves_update(struct resp *resp)
@@ -153,6 +169,8 @@ bool saves_delay_stop(struct resp *resp, bool is_overdue)
         return saves->ended < saves->final_number;
     if (!saves_at_shutdown(resp))
         return false;
+    if (!resp->holds_commands)
+        retire_if_outdated(resp);
     resp->holds_commands = true;
     if (is_overdue || !has_running_commands(resp)) {
         log_line(LOG_INFO, "saving %s before stopping", resp->settings.snapshot_file);

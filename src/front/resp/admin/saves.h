@@ -8,6 +8,8 @@
 //  3. LASTSAVE advances only when a save succeeds.
 //  4. The saves that save points start take at most a tenth of the time.
 //  5. The save at a shutdown has every write that a Redis client was told to have succeeded.
+//  6. If that save fails or is killed, Redis refuses to load a file that lacks such a write. The
+//     next start saves at once.
 #ifndef BRUSIO_FRONT_RESP_ADMIN_SAVES_H
 #define BRUSIO_FRONT_RESP_ADMIN_SAVES_H
 
@@ -32,6 +34,7 @@ struct saves {
     uint64_t saved_us;
     uint64_t saved_writes;
     uint64_t saved_time_s;
+    bool has_found_retired; // the last shutdown has left no snapshot (invariant 6)
 
     enum { SHUTDOWN_NOT_ASKED, SHUTDOWN_USUAL, SHUTDOWN_SAVE, SHUTDOWN_NOSAVE } shutdown;
     uint64_t final_number; // of the save at the shutdown, once it is wanted

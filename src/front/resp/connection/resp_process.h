@@ -11,6 +11,9 @@ struct resp_process_ops {
     enum err (*poll_save)(void *self, struct errmsg *detail);
     // Returns the Unix time at which the snapshot file was written, or 0 if there is none.
     uint64_t (*snapshot_time_s)(void *self);
+    // Replaces the snapshot file with one that Redis refuses to load, until a save succeeds.
+    void (*retire_snapshot)(void *self);
+    bool (*is_snapshot_retired)(void *self);
     // Stores `applied` for the settings of the next start, or logs why it cannot.
     void (*keep_defaults)(void *self, const struct applied_defaults *applied);
     // Makes the node stop as after SIGTERM, once control has returned to the event loop.

@@ -5,6 +5,7 @@
 #include "front/entry/disabled_commands.h"
 #include "front/resp/connection/save_points.h"
 #include "model/keyspace_options.h"
+#include "settings/setting_limits.h"
 
 // The keyspace options that a node's settings have given to the built-in databases.
 struct applied_defaults {
@@ -17,10 +18,12 @@ struct resp_settings {
     const char *password; // NULL or empty, or a password with the rights of the root token
     bool needs_no_password;
     bool is_protected;       // `needs_no_password` applies only to clients on this machine
+    bool is_private;         // or also to those with a private address
+    bool has_open_shutdown;  // such clients may send SHUTDOWN
     const char *socket_path; // of a Unix domain socket for standalone clients, or NULL
     unsigned socket_mode;    // its permissions, or 0 for those that the umask leaves
     int64_t idle_timeout_s;  // 0 for none; CONFIG SET can change it
-    bool closes_in_outage;   // a lasting outage closes connections too, instead of causing errors
+    enum outage_mode outage; // whether a lasting outage closes connections, or causes errors
     uint32_t databases;      // SELECT accepts only lower numbers; 0 for no limit
     struct disabled_commands disabled;
     const char *keyspace_events;  // NULL, or as for CONFIG SET notify-keyspace-events

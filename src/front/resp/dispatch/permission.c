@@ -1,5 +1,6 @@
 #include "front/resp/dispatch/permission.h"
 
+#include "front/resp/admin/config.h"
 #include "front/resp/connection/client_socket.h"
 #include "front/resp/pubsub/topics.h"
 #include "front/resp/topology/routes.h"
@@ -91,6 +92,16 @@ static bool needs_connection(const struct command *command)
     return command->serve != NULL && (command->flags & SUBSCRIBER) != 0;
 }
 
+// The exceptions to the role that a command needs.
+static bool is_open_to_writer(const struct client *client, const struct command *command)
+{
+    if (!role_includes(client->access.permit.role, ROLE_WRITE))
+        return false;
+    if (strcmp(command->name, "shutdown") == 0)
+        return client->access.is_anonymous && client->resp->settings.has_open_shutdown;
+    return strcmp(command->name, "config|set") == 0 && config_asks_for_current_events(client);
+}
+
 enum permission permission_check(const struct client *client, const struct command *command)
 {
     const struct permit *permit = &client->access.permit;
@@ -106,7 +117,7 @@ enum permission permission_check(const struct client *client, const struct comma
         return PERMITTED;
     if (permit->denies_commands && acl_commands_deny(&permit->denied, command->name))
         return REFUSED_RULES;
-    if (!role_includes(permit->role, command_role(command)))
+    if (!role_includes(permit->role, command_role(command)) && !is_open_to_writer(client, command))
         return REFUSED_ROLE;
     if ((command->flags & SCRIPTED) != 0 && !permit_allows_scripts(permit))
         return REFUSED_SCRIPTS;
