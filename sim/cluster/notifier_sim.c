@@ -6,8 +6,10 @@ enum { LATE_COPIES_MAX = 3, NOTICE_LATE_US_MAX = 8 * 1000 * 1000, LATE_HALVINGS_
 
 void notifier_sim_crash(struct sim_node *node)
 {
-    if (host_map(node->host) != NULL)
+    if (host_map(node->host) != NULL) {
         exit_notice_prepare(host_agreement(node->host), &node->notice);
+        node->notice.used_notes = node->used_notes;
+    }
     sim_node_crash(node);
 }
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "core/node/delivery_notes.h"
 #include "front/resp/server.h"
 #include "sim/cluster/cluster_sim.h"
 #include "sim/cluster/commit_check.h"
@@ -181,6 +182,14 @@ static void serve_clients(void *context, void *argument)
     after_event(node);
 }
 
+static void report_output(void *context, struct slice bytes)
+{
+    const struct sim_node *node = context;
+    const struct cluster_sim *cluster = node->cluster;
+    if (cluster->on_output != NULL)
+        cluster->on_output(cluster->output_context, node, bytes);
+}
+
 static void end_turn(void *context, void *argument)
 {
     struct sim_node *node = context;
@@ -188,7 +197,10 @@ static void end_turn(void *context, void *argument)
     node->turn = TIMELINE_NO_EVENT;
     if (node->state == SIM_NODE_STOPPED)
         return;
-    host_turn_end(node->host);
+    if (node->redis != NULL)
+        resp_server_end_turn(node->redis);
+    else
+        host_turn_end(node->host);
     observe_step(node);
     promise_check_turn(node);
     check_integrity(node);
@@ -355,18 +367,27 @@ void sim_node_init(struct sim_node *node, struct cluster_sim *cluster, unsigned 
     make_clock(node);
 }
 
+// How a store ends.
+enum ending { ENDING_CRASH, ENDING_POWER, ENDING_POWER_LUCKY };
+
 // The process is gone, and with it all that it held; the requests are still to be answered.
-static void drop_process(struct sim_node *node)
+static void drop_process(struct sim_node *node, enum ending ending)
 {
     timeline_cancel(node->cluster->timeline, node->turn);
     node->turn = TIMELINE_NO_EVENT;
     long_steps_cancel(node);
     while (!list_empty(&node->kept))
         kept_free(node, LIST_ITEM(node->kept.next, struct kept, link));
+    bool is_sudden = node->cluster->redelivers && !node->ends;
+    if (node->client_net != NULL && is_sudden)
+        client_net_sim_kill(node->client_net);
     resp_server_close(node->redis);
     node->redis = NULL;
     if (node->client_net != NULL)
-        client_net_sim_exit(node->client_net, node->cluster->redelivers && !node->ends);
+        client_net_sim_exit(node->client_net, is_sudden && ending != ENDING_CRASH);
+    // Every other process loses its file anyway, so that the other members' notes are needed.
+    if (ending != ENDING_CRASH || node->starts % 2 == 1)
+        note_file_sim_lose(&node->note_file);
     host_free(node->host);
     script_lua_close(&node->script_engine);
     node->host = NULL;
@@ -379,7 +400,7 @@ static void drop_process(struct sim_node *node)
 
 void sim_node_release(struct sim_node *node)
 {
-    drop_process(node);
+    drop_process(node, ENDING_POWER);
     for (struct list *link; (link = list_take_first(&node->requests)) != NULL;)
         free(LIST_ITEM(link, struct waiting_request, link));
     // A client may answer the end of its connection by connecting to any node.
@@ -399,9 +420,6 @@ static void crash_store(struct sim_node *node, struct store_sim *store)
     store_sim_crash(store, draw == 0 ? 0 : draw == 1 ? unreported : rng_below(rng, unreported + 1));
 }
 
-// How a store ends.
-enum ending { ENDING_CRASH, ENDING_POWER, ENDING_POWER_LUCKY };
-
 static void lose_unsynced(struct sim_node *node, bool lucky)
 {
     uint64_t unsynced = store_sim_unsynced(node->data);
@@ -414,7 +432,7 @@ static void lose_unsynced(struct sim_node *node, bool lucky)
 static void end_node(struct sim_node *node, enum ending ending)
 {
     CHECK(node->state != SIM_NODE_DEAD);
-    drop_process(node);
+    drop_process(node, ending);
     if (ending != ENDING_CRASH && (node->cluster->steady || node->cluster->has_engine))
         lose_unsynced(node, ending == ENDING_POWER_LUCKY);
     else
@@ -516,8 +534,8 @@ static void open_redis(struct sim_node *node)
     struct cluster_sim *cluster = node->cluster;
     struct errmsg detail;
     if (node->client_net == NULL)
-        node->client_net =
-            client_net_sim_new(cluster->timeline, rng_u64(&cluster->rng), serve_clients, node);
+        node->client_net = client_net_sim_new(cluster->timeline, rng_u64(&cluster->rng),
+                                              serve_clients, report_output, node);
     struct resp_server_config config = {.listen_address = node->peer_address,
                                         .advertised_address = node->peer_address,
                                         .has_exited = has_exited,
@@ -527,6 +545,9 @@ static void open_redis(struct sim_node *node)
                                         .clock = clock_sim_port(node->clock),
                                         .net = client_net_sim_port(node->client_net),
                                         .clients_max = RESP_CLIENTS_DEFAULT};
+    config.note_file = note_file_sim_open(&node->note_file, DELIVERY_NOTES_BYTES_MAX);
+    config.used_notes = &node->used_notes;
+    node->used_notes = 0;
     if (cluster->redelivers)
         config.settings =
             (struct resp_settings){.limits.pops = POPS_REDELIVER, .given_limits = SETS_POPS};
@@ -537,6 +558,7 @@ static void empty_stores(struct sim_node *node)
 {
     tell_loss(node);
     ledger_on_disk_replaced(node);
+    note_file_sim_lose(&node->note_file);
     store_sim_free(node->data);
     store_sim_free(node->voter);
     make_stores(node);

@@ -27,6 +27,7 @@
 #include "sim/ports/directory_sim.h"
 #include "sim/ports/disk_copy.h"
 #include "sim/ports/net_sim.h"
+#include "sim/ports/note_file_sim.h"
 #include "sim/ports/store_sim.h"
 #include "sim/cluster/watcher_sim.h"
 
@@ -65,6 +66,8 @@ struct sim_node {
     struct host *host;                 // NULL while dead
     struct client_net_sim *client_net; // NULL unless the cluster has Redis servers
     struct resp_server *redis;         // also NULL while dead
+    struct note_file_sim note_file;
+    uint64_t used_notes; // by its last Redis server
     enum sim_node_state state;
     uint64_t turn;       // the event that ends its turn, TIMELINE_NO_EVENT without one
     uint64_t epoch_seen; // since its start

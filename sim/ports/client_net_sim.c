@@ -22,7 +22,9 @@ struct client_net_sim {
     struct timeline *timeline;
     struct rng rng;
     timeline_call *wake;
+    client_net_sim_tap *tap;
     void *context;
+    bool is_killed;
     bool accepts;
     struct list connections;
     struct list backlog;
@@ -174,8 +176,10 @@ static struct socket_transfer send_bytes(void *socket, struct slice bytes)
     struct client_connection *connection = socket;
     size_t room = connection->to_client.max - connection->to_client.length;
     size_t length = cut(connection->net, bytes.length < room ? bytes.length : room);
-    if (connection->has_hung_up)
+    if (connection->has_hung_up || connection->net->is_killed)
         return (struct socket_transfer){0, SOCKET_FAILED};
+    if (connection->net->tap != NULL)
+        connection->net->tap(connection->net->context, bytes);
     buf_append(&connection->to_client, bytes.bytes, length);
     connection->awaits_room |= length == 0;
     schedule(connection);
@@ -309,10 +313,10 @@ static void start_timer(void *self, uint64_t delay_us)
 }
 
 struct client_net_sim *client_net_sim_new(struct timeline *timeline, uint64_t seed,
-                                          timeline_call *wake, void *context)
+                                          timeline_call *wake, client_net_sim_tap *tap, void *context)
 {
     struct client_net_sim *net = memory_new(sizeof *net);
-    *net = (struct client_net_sim){.timeline = timeline, .wake = wake, .context = context};
+    *net = (struct client_net_sim){.timeline = timeline, .wake = wake, .tap = tap, .context = context};
     rng_init(&net->rng, seed);
     list_init(&net->connections);
     list_init(&net->backlog);
@@ -354,8 +358,14 @@ bool client_net_sim_has_events(const struct client_net_sim *net)
     return net->has_timer_fired || !list_empty(&net->backlog) || !list_empty(&net->ready);
 }
 
+void client_net_sim_kill(struct client_net_sim *net)
+{
+    net->is_killed = true;
+}
+
 void client_net_sim_exit(struct client_net_sim *net, bool loses_output)
 {
+    net->is_killed = false;
     for (struct list *at = net->connections.next; loses_output && at != &net->connections;
          at = at->next)
         client_connection_cut(LIST_ITEM(at, struct client_connection, link));

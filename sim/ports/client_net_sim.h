@@ -16,14 +16,20 @@ struct client_connection;
 // closed, and the client must not use it again.
 typedef void client_connection_receive(void *context, struct slice bytes);
 
-// Borrows the timeline. `wake(context, NULL)` runs whenever the server has a new event.
+// Receives the bytes that the server tries to send, which are borrowed.
+typedef void client_net_sim_tap(void *context, struct slice bytes);
+
+// Borrows the timeline. `wake(context, NULL)` runs whenever the server has a new event. `tap` may
+// be NULL.
 struct client_net_sim *client_net_sim_new(struct timeline *timeline, uint64_t seed,
-                                          timeline_call *wake, void *context);
+                                          timeline_call *wake, client_net_sim_tap *tap, void *context);
 // Reports the close to all clients. The server must have exited. Accepts NULL.
 void client_net_sim_free(struct client_net_sim *net);
 
 struct client_net client_net_sim_port(struct client_net_sim *net);
 bool client_net_sim_has_events(const struct client_net_sim *net);
+// Makes the server's sends fail until client_net_sim_exit, because its process has died.
+void client_net_sim_kill(struct client_net_sim *net);
 // Closes the listeners and stops the timer, after the server has closed its sockets. With
 // `loses_output`, the bytes in those sockets never arrive, as after a power loss.
 void client_net_sim_exit(struct client_net_sim *net, bool loses_output);

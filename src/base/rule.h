@@ -57,6 +57,8 @@
     X(AWAIT_POP_ACK, "await-pop-ack")       /* a reply in the socket is not delivered yet */       \
     X(DRAIN_POPS, "drain-pops")             /* a stopping node first confirms its pops */          \
     X(PROMPT_ACK, "prompt-ack")             /* a pop's reply is acknowledged before a reset */     \
+    X(SEND_NOTES, "send-notes")             /* other members learn of a pop's delivery */          \
+    X(WITHDRAW_NOTES, "withdraw-notes")     /* an unacknowledged reply loses its note */           \
     X(AWAIT_PERMITS, "await-permits")       /* a stop waits for the pops that depend on it */      \
     X(DRAIN_REMOVED, "drain-removed")       /* a removal waits for the node's clients */           \
     X(POLL_EVENTS, "poll-events")           /* a node that is not in sync gets events too */       \

@@ -146,8 +146,13 @@ class Jobs(seeds.SeedsTest):
     @seeds.needs_mutants
     def test_an_early_or_missing_confirmation_is_found(self) -> None:
         self.assert_found("await-pop-ack", "was acknowledged and is lost", "--with", "redelivery")
-        self.assert_found("drain-pops", "was delivered twice", "--with", "redelivery")
+        self.assert_found("drain-pops", "a planned stop: job", "--with", "redelivery")
         self.assert_found("prompt-ack", "was delivered twice", "--with", "redelivery")
+
+    @seeds.needs_mutants
+    def test_a_missing_or_stale_delivery_note_is_found(self) -> None:
+        self.assert_found("send-notes", "a crash: job", "--with", "redelivery")
+        self.assert_found("withdraw-notes", "was acknowledged and is lost", "--with", "redelivery")
 
     def test_removals_and_stops_of_all_nodes_repeat_no_job(self) -> None:
         self.run_all(seeds.FAST, 1, 6, "--with", "planned-steps,redelivery")

@@ -1,4 +1,4 @@
-"""With --pops redeliver, a popped element returns unless its reply has reached the client."""
+"""A popped element returns unless its reply has reached the client."""
 
 import concurrent.futures
 import contextlib
@@ -26,9 +26,9 @@ def drop_all_packets(connection: socket.socket) -> None:
 
 
 class Redelivery(cluster.ClusterTest):
-    def start(self, count: int) -> None:
+    def start(self, count: int, *options: str) -> None:
         self.ports = ports.free(count)
-        self.nodes = daemons.Daemons(count, "--pops", "redeliver", redis_ports=self.ports)
+        self.nodes = daemons.Daemons(count, "--pops", "redeliver", *options, redis_ports=self.ports)
         self.addCleanup(self.nodes.end)
         self.own_clusters = [self.nodes]
         self.nodes.start()
@@ -166,6 +166,43 @@ class Redelivery(cluster.ClusterTest):
         self.interrupt_workers(3, taken, self.remove)
         self.await_timeouts()
         self.assertCountEqual(taken + [int(job) for job in self.client().lrange("jobs", 0, -1)], jobs)
+
+    def kill_after_pops(self, node: int, key: str) -> None:
+        """Kills the node as soon as a pipeline of pops has its replies, which is before their confirmation."""
+        client = self.client(node)
+        client.rpush(key, "a", "b", "c", "kept")
+        self.assertEqual(client.pipeline(False).lpop(key).lpop(key, 2).execute(), [b"a", [b"b", b"c"]])
+        self.nodes.kill(node)
+
+    def test_a_restarted_node_confirms_the_pops_in_its_file(self) -> None:
+        self.start(1)
+        self.kill_after_pops(1, "jobs")
+        self.nodes.restart(1)
+        self.await_timeouts()
+        self.assertEqual(self.client().lrange("jobs", 0, -1), [b"kept"])
+
+    def test_the_other_members_confirm_the_pops_of_a_killed_node(self) -> None:
+        self.start(3, "--io-threads", "2")
+        self.nodes.set_lease(cluster.DEFAULT_LEASE_MS)
+        for node in self.nodes.numbers():
+            self.kill_after_pops(node, f"jobs-{node}")
+            os.remove(self.nodes.path(f"node-{node}/delivery-notes"))
+            self.nodes.restart(node)
+            self.nodes.settle()
+        self.await_timeouts()
+        for node in self.nodes.numbers():
+            self.assertEqual(self.client().lrange(f"jobs-{node}", 0, -1), [b"kept"])
+
+    def test_a_released_mutex_keeps_one_token_if_the_notes_are_lost(self) -> None:
+        self.start(1)
+        self.client().rpush("mutex", "token")
+        self.assertEqual(self.client().lpop("mutex"), b"token")
+        self.nodes.kill(1)
+        os.remove(self.nodes.path("node-1/delivery-notes"))
+        self.nodes.restart(1)
+        self.client().rpush("mutex", "token")
+        self.await_timeouts()
+        self.assertEqual(self.client().lrange("mutex", 0, -1), [b"token"])
 
     def test_a_stop_does_not_wait_for_a_node_that_has_exited(self) -> None:
         """The last health report of that node stays current for a whole lease, and `cluster stop` waits no longer."""

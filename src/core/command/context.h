@@ -4,6 +4,7 @@
 #define BRUSIO_CORE_COMMAND_CONTEXT_H
 
 #include "core/command/command.h"
+#include "core/command/pop_cancellation.h"
 #include "core/command/scripts.h"
 #include "core/command/subscribers.h"
 
@@ -19,6 +20,7 @@ struct command_context {
     struct scripts scripts;
     struct subscribers subscribers;
     struct redelivery_counts redeliveries;
+    struct pop_cancellation pop_cancellation;
     uint32_t time_limit_ms;   // of one transaction (rule 57); 0 for none
     const char *last_command; // see executor_last_command
 };

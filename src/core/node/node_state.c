@@ -189,6 +189,11 @@ const struct recent *node_posts(const struct node *node)
     return &node->posts;
 }
 
+struct slice node_inherited_notes(const struct node *node)
+{
+    return buf_slice(&node->delivery_notes.inherited);
+}
+
 const char *node_entrance(const struct node *node, node_id of)
 {
     return redis_addresses_find(&node->redis_addresses, &node->agreement, of);

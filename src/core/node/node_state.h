@@ -6,6 +6,7 @@
 #include "core/node/bootstrap.h"
 #include "core/node/health/busy.h"
 #include "core/node/cluster_clock.h"
+#include "core/node/delivery_notes.h"
 #include "core/node/health/health_reporter.h"
 #include "core/node/message_order.h"
 #include "core/node/node.h"
@@ -27,6 +28,7 @@ struct node {
     struct recent posts; // posts.h
     struct redis_addresses redis_addresses;
     struct subscriber_sync subscriber_sync;
+    struct delivery_notes delivery_notes;
     struct router router;
     struct membership membership;
     struct health_reporter health_reporter;

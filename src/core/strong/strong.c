@@ -104,7 +104,7 @@ static void update_awaited(struct strong *strong, struct effects *effects)
 static void begin_epoch(struct strong *strong, struct effects *effects)
 {
     strong->cleanup.is_sweeping = false;
-    housekeeping_on_map(&strong->cleanup);
+    housekeeping_on_map(&strong->cleanup, effects->now_us);
     strong->execution.uses = key_uses_on_map(strong->execution.uses, &strong->local);
     quota_set_on_map(&strong->execution.quotas);
     eviction_on_map(&strong->cleanup);

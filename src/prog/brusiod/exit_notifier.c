@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -90,12 +91,13 @@ static void stop_reaping(void)
     (void)signal(SIGCHLD, SIG_DFL);
 }
 
-static void run_notifier(int socket, char **arguments)
+static void run_notifier(int socket, const volatile uint64_t *used_notes, char **arguments)
 {
     struct instructions instructions = {0};
     set_title(arguments);
     bool has_exited = await_exit(socket, &instructions);
     stop_reaping();
+    instructions.notice.used_notes = *used_notes;
     if (has_exited && instructions.notice.voter_count > 0)
         send_notice(&instructions);
 }
@@ -164,7 +166,7 @@ static void warn(const char *problem)
 }
 
 // Returns the result of `fork`, but only in the node's process.
-static pid_t fork_notifier(int node_end, int notifier_end, char **arguments)
+static pid_t fork_notifier(int node_end, int notifier_end, const volatile uint64_t *used_notes, char **arguments)
 {
     bool is_first = getpid() == 1;
     pid_t child = fork();
@@ -179,7 +181,7 @@ static pid_t fork_notifier(int node_end, int notifier_end, char **arguments)
         forward_signals_to(child);
         start_reaping();
     }
-    run_notifier(notifier_end, arguments);
+    run_notifier(notifier_end, used_notes, arguments);
     _exit(is_first ? await_status(child) : EXIT_SUCCESS);
 }
 
@@ -188,17 +190,20 @@ void exit_notifier_start(struct exit_notifier *notifier, char **arguments)
     int ends[2];
     sigset_t all;
     sigset_t usual;
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
-        warn("cannot create a socket for the exit notifier");
+    uint64_t *used_notes =
+        mmap(NULL, sizeof *used_notes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (used_notes == MAP_FAILED ||
+        socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
+        warn("cannot create the channels to the exit notifier");
         return;
     }
     // The notifier inherits this mask. When a service's main process dies, systemd signals the
     // remaining ones and waits for them.
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, &usual);
-    pid_t child = fork_notifier(ends[0], ends[1], arguments);
+    pid_t child = fork_notifier(ends[0], ends[1], used_notes, arguments);
     if (child >= 0) {
-        *notifier = (struct exit_notifier){.is_running = true, .socket = ends[0], .child = child};
+        *notifier = (struct exit_notifier){.is_running = true, .socket = ends[0], .child = child, .used_notes = used_notes};
     } else {
         warn("cannot start the exit notifier");
         close(ends[0]);

@@ -27,6 +27,8 @@ struct exit_notifier {
     int socket;
     pid_t child;    // 0 unless the notifier is this process's child
     uint64_t epoch; // of the notice that the notifier has
+    // The notice's `used_notes`, in memory that both processes share. NULL if there is none.
+    volatile uint64_t *used_notes;
 };
 
 // Forks, and returns only in the node's process. Call it before any thread starts or store opens.

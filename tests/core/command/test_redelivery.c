@@ -1,6 +1,7 @@
 #include "core/command/redelivery.h"
 
 #include "command_test.h"
+#include "core/command/context.h"
 #include "core/executor/executor.h"
 #include "core/executor/pop_search.h"
 #include "core/executor/pop_settlement.h"
@@ -234,4 +235,53 @@ COMMAND_TEST(test_redelivery__later_writes_are_kept)
     EXPECT("get l", "text");
     EXPECT("zscore z a", "7");
     assert_int_equal(executor_redeliveries(&fixture.executor)->dropped, 2);
+}
+
+// --- cancellation
+
+enum { RUNNING_NODE = 1, DOWN_NODE = 2, INCARNATION = 7 };
+
+static struct pop_cancellation *use_two_gateways(void)
+{
+    static struct cluster_map map = {
+        .level = LEVEL_0_8,
+        .node_count = 2,
+        .nodes = {{.id = RUNNING_NODE, .state = NODE_UP, .incarnation = INCARNATION},
+                  {.id = DOWN_NODE, .state = NODE_DOWN, .incarnation = INCARNATION}},
+        .keyspace_count = 1,
+        .keyspaces = {{.keyspace.options.pops = POPS_REDELIVER}}};
+    struct pop_cancellation *cancellation = &executor_context(&fixture.executor)->pop_cancellation;
+    pop_cancellation_on_map(cancellation, &map);
+    return cancellation;
+}
+
+static uint64_t series_of(node_id node, uint64_t incarnation)
+{
+    return (uint64_t)pop_gateway_tag(node, incarnation) << POP_SERIES_COUNTER_BITS;
+}
+
+COMMAND_TEST(test_redelivery__a_push_cancels_one_return_of_a_failed_gateway)
+{
+    EXPECT("rpush {a}l x x y x", ":4");
+    EXPECT("rpush {a}m x", ":1");
+    pop(series_of(DOWN_NODE, INCARNATION), "lpop {a}l 3");
+    pop(series_of(RUNNING_NODE, INCARNATION - 1), "lpop {a}m");
+    use_two_gateways();
+    EXPECT("rpush {a}l x z", ":3");
+    EXPECT("lpush {a}m x x", ":2");
+    time_out();
+    EXPECT("lpos {a}l y", ":1");
+    EXPECT("llen {a}l", ":5");
+    EXPECT("llen {a}m", ":2");
+}
+
+COMMAND_TEST(test_redelivery__a_push_cancels_nothing_if_the_notes_are_complete)
+{
+    EXPECT("rpush l x x", ":2");
+    pop(series_of(RUNNING_NODE, INCARNATION), "lpop l");
+    pop(series_of(DOWN_NODE, INCARNATION), "lpop l");
+    pop_cancellation_exempt(use_two_gateways(), DOWN_NODE, INCARNATION);
+    EXPECT("rpush l x x", ":2");
+    time_out();
+    EXPECT("llen l", ":4");
 }

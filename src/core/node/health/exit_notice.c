@@ -30,12 +30,13 @@ void exit_notice_encode(const struct exit_notice *notice, struct buf *out)
     const struct write_identity *write = &notice->fatal_write;
     struct message message = {
         .kind = MESSAGE_EXITED,
-        .exited = {.store_id = notice->store_id, .incarnation = notice->incarnation}};
+        .exited = {notice->store_id, notice->incarnation, notice->used_notes}};
     if (write->number != 0)
         message = (struct message){.kind = MESSAGE_CRASHED,
                                    .crashed = {notice->store_id, notice->incarnation,
                                                write->gateway.store_id, write->gateway.incarnation,
-                                               write->number}};
+                                               write->number, notice->used_notes}};
+    message.level = notice->level;
     message_encode(out, &message);
 }
 

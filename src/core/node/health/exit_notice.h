@@ -17,6 +17,7 @@ struct exit_notice {
     uint64_t store_id;
     uint64_t incarnation;
     struct write_identity fatal_write; // that was running at a crash; its number is 0 if none was
+    uint64_t used_notes;               // the delivery notes whose replies the process has sent
     uint32_t level;
     uint32_t lease_ms;    // the notice gains nothing after this time
     uint64_t voter_count; // 0 if there is nothing to send

@@ -14,7 +14,7 @@
 struct housekeeping *housekeeping_new(void);
 void housekeeping_free(struct housekeeping *housekeeping);
 
-void housekeeping_on_map(struct cleanup *cleanup);
+void housekeeping_on_map(struct cleanup *cleanup, uint64_t now_us);
 void housekeeping_tick(struct cleanup *cleanup, struct effects *effects);
 // Makes the next step due at once if it has waited for the fetch that has just ended.
 void housekeeping_on_fetched(struct cleanup *cleanup, struct effects *effects);

@@ -20,5 +20,7 @@ void client_shut_down(struct client *client);
 
 // Runs the client for a bounded time without blocking. It may close and free the client.
 void client_run(struct client *client);
+// Updates a client whose held output has been sent, and schedules it only if it has work left.
+void client_after_held_output(struct client *client);
 
 #endif

@@ -41,6 +41,18 @@ bool pop_outbox_is_empty(const struct pop_outbox *outbox)
     return outbox->reports.length == 0 && list_empty(&outbox->requests);
 }
 
+void pop_outbox_visit(const struct pop_outbox *outbox, pop_report_visit *visit, void *context)
+{
+    const struct pop_report *waiting = (const void *)outbox->reports.bytes;
+    for (size_t i = 0; i < outbox->reports.length / sizeof *waiting; i++)
+        visit(context, &waiting[i]);
+    for (struct list *link = outbox->requests.next; link != &outbox->requests; link = link->next) {
+        const struct settlement *settlement = LIST_ITEM(link, struct settlement, link);
+        for (size_t i = 0; i < settlement->count; i++)
+            visit(context, &settlement->reports[i]);
+    }
+}
+
 static void on_reply(void *context, const struct reply *reply)
 {
     struct settlement *settlement = context;

@@ -28,4 +28,8 @@ void pop_outbox_add(struct pop_outbox *outbox, const struct pop_report *report);
 void pop_outbox_send(struct pop_outbox *outbox, struct resp *resp);
 bool pop_outbox_is_empty(const struct pop_outbox *outbox);
 
+// Visits the reports that wait for a round or for a reply. `visit` must not change the outbox.
+typedef void pop_report_visit(void *context, const struct pop_report *report);
+void pop_outbox_visit(const struct pop_outbox *outbox, pop_report_visit *visit, void *context);
+
 #endif
