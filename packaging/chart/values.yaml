@@ -6,7 +6,7 @@ replicas: 3
 secretName: ""
 # Use "[::]" in an IPv6-only cluster.
 listenHost: 0.0.0.0
-# Further options of brusiod, such as --pops=redeliver for job queues.
+# Further options of brusiod, such as --io-threads=2.
 extraArgs: []
 resources:
   requests: {cpu: 500m, memory: 1Gi}

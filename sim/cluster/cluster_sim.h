@@ -49,11 +49,13 @@ struct cluster_sim {
     uint8_t min_in_sync;      // 0: the default
     uint64_t repair_delay_ms; // how long a node is down before others take its place
     bool has_entrances;       // nodes take Redis clients that find each key's node themselves
-    bool redelivers; // pops become pending, and a power loss takes the replies in the sockets
+    bool pops_once;           // nodes run with `--pops once`
+    // workers rely on redelivery, and a power loss takes the replies in the sockets
+    bool redelivers;
     // Receives the bytes that a node offers to the socket of a Redis client. May be NULL.
     void (*on_output)(void *context, const struct sim_node *node, struct slice bytes);
     void *output_context;
-    bool has_redis;  // nodes run the Redis server, and end a planned stop as the daemon does
+    bool has_redis;      // nodes run the Redis server, and end a planned stop as the daemon does
     unsigned zone_count; // the node at index i is in zone i modulo this; 0: no zones
     // The first node offers only the previous release's cluster version until it restarts.
     bool upgrades;

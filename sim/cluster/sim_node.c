@@ -548,9 +548,10 @@ static void open_redis(struct sim_node *node)
     config.note_file = note_file_sim_open(&node->note_file, DELIVERY_NOTES_BYTES_MAX);
     config.used_notes = &node->used_notes;
     node->used_notes = 0;
-    if (cluster->redelivers)
+    if (cluster->pops_once || (cluster->redelivers && cluster->upgrades))
         config.settings =
-            (struct resp_settings){.limits.pops = POPS_REDELIVER, .given_limits = SETS_POPS};
+            (struct resp_settings){.limits.pops = cluster->pops_once ? POPS_ONCE : POPS_REDELIVER,
+                                   .given_limits = SETS_POPS};
     CHECK(resp_server_open(&config, &node->redis, &detail) == ERR_OK);
 }
 

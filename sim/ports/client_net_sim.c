@@ -313,10 +313,12 @@ static void start_timer(void *self, uint64_t delay_us)
 }
 
 struct client_net_sim *client_net_sim_new(struct timeline *timeline, uint64_t seed,
-                                          timeline_call *wake, client_net_sim_tap *tap, void *context)
+                                          timeline_call *wake, client_net_sim_tap *tap,
+                                          void *context)
 {
     struct client_net_sim *net = memory_new(sizeof *net);
-    *net = (struct client_net_sim){.timeline = timeline, .wake = wake, .tap = tap, .context = context};
+    *net =
+        (struct client_net_sim){.timeline = timeline, .wake = wake, .tap = tap, .context = context};
     rng_init(&net->rng, seed);
     list_init(&net->connections);
     list_init(&net->backlog);

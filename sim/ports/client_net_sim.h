@@ -22,7 +22,8 @@ typedef void client_net_sim_tap(void *context, struct slice bytes);
 // Borrows the timeline. `wake(context, NULL)` runs whenever the server has a new event. `tap` may
 // be NULL.
 struct client_net_sim *client_net_sim_new(struct timeline *timeline, uint64_t seed,
-                                          timeline_call *wake, client_net_sim_tap *tap, void *context);
+                                          timeline_call *wake, client_net_sim_tap *tap,
+                                          void *context);
 // Reports the close to all clients. The server must have exited. Accepts NULL.
 void client_net_sim_free(struct client_net_sim *net);
 

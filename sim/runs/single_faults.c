@@ -76,7 +76,7 @@ static void shut_down_all(struct single_run *run)
     static const unsigned gaps_ms[] = {0, 20, 1500};
     struct cluster_sim *cluster = run->script.cluster;
     unsigned gap_ms = gaps_ms[single_draw(run, 3)];
-    if (!cluster->redelivers)
+    if (cluster->pops_once)
         cluster->disturbance = DISTURBANCE_ANY;
     for (unsigned i = 0; i < cluster->node_count; i++) {
         sim_node_shut_down(&cluster->nodes[(run->victim->index + i) % cluster->node_count]);

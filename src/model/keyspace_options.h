@@ -1,6 +1,6 @@
 // The options of a strong keyspace that do not affect which nodes store it.
 //
-// Every default is zero.
+// Zero is the default of the encoding. The cluster map gives a new keyspace POPS_REDELIVER.
 #ifndef BRUSIO_MODEL_KEYSPACE_OPTIONS_H
 #define BRUSIO_MODEL_KEYSPACE_OPTIONS_H
 

@@ -205,7 +205,7 @@ class Failover(cluster.ClusterTest):
 
         failures = ["kill"] * int(os.environ.get("BRUSIO_KILLS", 2)) + ["cut"] * int(os.environ.get("BRUSIO_CUTS", 1))
         with contextlib.ExitStack() as cleanups:
-            self.prepare_nodes(cleanups, "--pops", "redeliver")
+            self.prepare_nodes(cleanups)
             disks = slow_disks.SlowDisks(self.nodes, delay_ms=2)
             for node in self.nodes.numbers():
                 disks.set_slow(node)

@@ -410,6 +410,17 @@ class SeventhRelease(ArchiveTest):
         self.expect_keys(node)
         self.assertEqual(self.connect(node).lrange("jobs", 0, -1), [b"waiting"])
         self.assertEqual(self.connect(node, database=3).keys(), [b"kept"])
+        self.await_pops(node, default="redeliver", db3="redeliver", ledger="redeliver")
+
+    def await_pops(self, node: int, **modes: str) -> None:
+        def mode_of(name: str) -> str:
+            return str(self.nodes.client(node).ask("GET", f"/v1/keyspaces/{name}").json()["keyspace"]["pops"])
+        cluster.wait_for(f"the keyspaces have {modes}", lambda: {name: mode_of(name) for name in modes} == modes)
+
+    def test_the_setting_pops_outlasts_the_new_default(self) -> None:
+        self.open_archive("75289f6e.tar.xz", "commit", "--guest-listen", "off", "--pops", "once")
+        cluster.wait_for("the newest cluster version", lambda: self.nodes.client(1).metrics()["brusio_cluster_version"] > 18)
+        self.await_pops(1, default="once", db3="once")
 
     def test_the_directories_open_whole_and_a_device_uploads_its_booking(self) -> None:
         device = self.open_with_guest("75289f6e.tar.xz", "commit", 3)

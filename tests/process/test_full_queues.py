@@ -95,12 +95,12 @@ class FullQueues(cluster.ClusterTest):
     def test_large_jobs(self) -> None:
         self.check_fill_and_drain([100], 4 * MIB)
 
-    def test_large_jobs_with_redelivery(self) -> None:
-        self.options = ("--pops", "redeliver")
+    def test_large_jobs_without_redelivery(self) -> None:
+        self.options = ("--pops", "once")
         self.check_fill_and_drain([100], 4 * MIB)
 
-    def test_many_jobs_per_pop_with_redelivery(self) -> None:
-        self.options = ("--pops", "redeliver")
+    def test_many_jobs_per_pop_without_redelivery(self) -> None:
+        self.options = ("--pops", "once")
         self.check_fill_and_drain([48], 300)
 
     def test_a_push_that_is_larger_than_the_reserve(self) -> None:

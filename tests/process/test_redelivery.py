@@ -28,7 +28,7 @@ def drop_all_packets(connection: socket.socket) -> None:
 class Redelivery(cluster.ClusterTest):
     def start(self, count: int, *options: str) -> None:
         self.ports = ports.free(count)
-        self.nodes = daemons.Daemons(count, "--pops", "redeliver", *options, redis_ports=self.ports)
+        self.nodes = daemons.Daemons(count, *options, redis_ports=self.ports)
         self.addCleanup(self.nodes.end)
         self.own_clusters = [self.nodes]
         self.nodes.start()
@@ -207,7 +207,6 @@ class Redelivery(cluster.ClusterTest):
     def test_a_stop_does_not_wait_for_a_node_that_has_exited(self) -> None:
         """The last health report of that node stays current for a whole lease, and `cluster stop` waits no longer."""
         nodes = self.new_cluster(3)
-        nodes.succeed("keyspaces", "change", "default", "--pops", "redeliver")
         pid = nodes.pid(3)
         os.kill(pid, signal.SIGTERM)
         cluster.wait_for("node 3 exits", lambda: not cluster.is_alive(pid))

@@ -57,7 +57,7 @@ class RedisListeners(cluster.ClusterTest):
         return ran.errors
 
     def test_a_socket_serves_without_a_tcp_port_and_is_replaced_after_a_crash(self) -> None:
-        self.start("--redis-socket", self.path, "--redis-socket-mode", "0760", "--pops", "redeliver")
+        self.start("--redis-socket", self.path, "--redis-socket-mode", "0760")
         self.assertEqual(stat.S_IMODE(os.stat(self.path).st_mode), 0o760)
         self.assertIn(b"-NOAUTH", self.exchange(self.path, b"GET key\r\nQUIT\r\n"))
         client = self.connect(unix_socket_path=self.path, password=self.nodes.token)

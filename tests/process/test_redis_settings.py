@@ -91,7 +91,7 @@ class RedisSettings(cluster.ClusterTest):
 
     def test_a_default_never_overrides_the_choice_for_a_database(self) -> None:
         def options(limit: str) -> tuple[str, ...]:
-            return "--redis-no-password", "--pops", "redeliver", "--redis-maxmemory", limit
+            return "--redis-no-password", "--pops", "once", "--redis-maxmemory", limit
 
         def settings() -> dict[str, tuple[int, str]]:
             listed = self.nodes.client(1).ask("GET", "/v1/keyspaces").json()["keyspaces"]
@@ -100,17 +100,17 @@ class RedisSettings(cluster.ClusterTest):
         self.connect(db=1).set("key", 1)
         cluster.wait_for("the node has applied its settings",
                          lambda: os.path.exists(self.nodes.path("node-1/applied-defaults")))
-        choice = b'{"pops": "once", "size_limit_bytes": 0}'
+        choice = b'{"pops": "redeliver", "size_limit_bytes": 0}'
         self.expect(self.nodes.client(1).ask("PATCH", "/v1/keyspaces/db1", choice), 200)
         self.restart(*options("1mb"))
         self.restart(*options("2mb"))
         cluster.wait_for("the node names the database", lambda: "database 1 keeps its own value" in self.nodes.log(1))
-        self.assertEqual(settings(), {"default": (2, "redeliver"), "db1": (0, "once")})
+        self.assertEqual(settings(), {"default": (2, "once"), "db1": (0, "redeliver")})
         self.nodes.add_place()
         self.nodes.redis_ports = ()
         self.nodes.restart(2)
         cluster.wait_for("the new node names it", lambda: "database 1 keeps its own value" in self.nodes.log(2))
-        self.assertEqual(settings(), {"default": (2, "redeliver"), "db1": (0, "once")})
+        self.assertEqual(settings(), {"default": (2, "once"), "db1": (0, "redeliver")})
 
     def test_a_lasting_outage_closes_connections_except_on_the_cluster_port(self) -> None:
         self.port, *others = ports.free(6)

@@ -79,12 +79,11 @@ class Restore(cluster.ClusterTest):
         source, destination = self.new_cluster(2), self.new_cluster(1)
         source.succeed("keyspaces", "create", "cache", "--size-limit", "2MiB", "--preferred-node", "2")
         source.succeed("keyspaces", "change", "cache", "--eviction", "volatile-lru", "--pipeline-order", "slot",
-                       "--key-index", "off", "--pops", "redeliver", "--preferred-zone", "east")
-        destination.succeed("keyspaces", "change", "default", "--pops", "redeliver")
+                       "--key-index", "off", "--pops", "once", "--preferred-zone", "east")
         self.expect_omissions(restore(destination, back_up(source)), "preferred_node of keyspace 'cache'")
         self.assertEqual(keyspaces(destination)["default"]["pops"], "redeliver")
         expected = {"size_limit_bytes": 2 << 20, "eviction": "volatile-lru", "pipeline_order": "slot",
-                    "key_index": False, "pops": "redeliver", "preferred_zone": "east", "preferred_node": None}
+                    "key_index": False, "pops": "once", "preferred_zone": "east", "preferred_node": None}
         self.assertEqual({name: keyspaces(destination)["cache"][name] for name in expected}, expected)
 
     def test_a_revoked_token_is_never_revived(self) -> None:

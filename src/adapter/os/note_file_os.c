@@ -136,6 +136,7 @@ void note_file_os_close(struct note_file_os *file)
 
 struct note_file note_file_os_port(struct note_file_os *file)
 {
-    static const struct note_file_ops mapped_ops = {.read = read_former_notes, .write = write_notes};
+    static const struct note_file_ops mapped_ops = {.read = read_former_notes,
+                                                    .write = write_notes};
     return (struct note_file){.ops = &mapped_ops, .self = file};
 }

@@ -416,12 +416,18 @@ void restore_size_limits(struct restore *restore)
     }
 }
 
-// A restore does not turn off the redelivery that the operator has chosen for the destination.
-static bool is_setting_met(const char *name, const json_t *saved, const json_t *now)
+// In a backup from before redelivery was the default, `once` does not show a choice.
+static bool is_former_default(const struct plan *plan, const char *name, const json_t *saved)
+{
+    return strcmp(name, "pops") == 0 && slice_equal(slice_of_json(saved), slice_of_text("once")) &&
+           strverscmp(text_of(plan->restore->backup.cluster, "release"), "0.8") < 0;
+}
+
+static bool is_setting_met(const struct plan *plan, const char *name, const json_t *saved,
+                           const json_t *now)
 {
     return saved == NULL || now == NULL || json_equal(saved, now) ||
-           (strcmp(name, "pops") == 0 &&
-            slice_equal(slice_of_json(now), slice_of_text("redeliver")));
+           is_former_default(plan, name, saved);
 }
 
 // Sets each option with a request of its own, so that one that the cluster rejects, such as a node
@@ -432,7 +438,7 @@ static enum err apply_options(struct plan *plan, const struct needed *needed, st
     for (size_t i = 0; i < sizeof option_names / sizeof *option_names; i++) {
         json_t *saved = json_object_get(needed->settings, option_names[i]);
         const json_t *now = json_object_get(existing, option_names[i]);
-        if (needed->holds_keys || is_setting_met(option_names[i], saved, now))
+        if (needed->holds_keys || is_setting_met(plan, option_names[i], saved, now))
             continue;
         enum err error = set_option(plan->client, needed->name, option_names[i], saved, detail);
         if (error != ERR_OK && !cluster_settings_is_refusal(error))
@@ -471,7 +477,7 @@ static void report_setting(struct plan *plan, const struct needed *needed, const
 {
     const json_t *saved = json_object_get(needed->settings, name);
     const json_t *now = json_object_get(actual, name);
-    if (is_setting_met(name, saved, now))
+    if (is_setting_met(plan, name, saved, now))
         return;
     char *saved_text = json_dumps(saved, JSON_ENCODE_ANY);
     char *now_text = json_dumps(now, JSON_ENCODE_ANY);

@@ -82,9 +82,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                      "on (default): keys can be listed in order;\n"
                                      "off: new keys cause fewer disk writes"),
     [OPTION_POPS] = SPEC_CHOICE("pops", "once|redeliver",
-                                "once (default): a popped element is gone;\n"
-                                "redeliver: it is put back if the reply does\n"
-                                "not reach the Redis client"),
+                                "redeliver (default): a popped element is put\n"
+                                "back if the reply does not reach the Redis\n"
+                                "client; once: it is gone"),
     [OPTION_SIZE_LIMIT] = SPEC_BYTES("size-limit", 0, SIZE_LIMIT_BYTES_MAX,
                                      "limit the size of one copy of the keyspace,\n"
                                      "such as 512MiB; 0 removes the limit"),

@@ -34,7 +34,10 @@ static void raise_level(struct cluster_map *map)
     uint32_t known = map->nodes[0].level;
     for (unsigned i = 1; i < map->node_count; i++)
         known = map->nodes[i].level < known ? map->nodes[i].level : known;
+    bool adopts_redelivery = !cluster_map_speaks(map, LEVEL_0_8) && known >= LEVEL_0_8;
     map->level = known;
+    for (unsigned i = 0; adopts_redelivery && i < map->keyspace_count; i++)
+        map->keyspaces[i].keyspace.options.pops = POPS_REDELIVER;
 }
 
 static void number_new_keyspace(struct cluster_map *map, const struct change *change,
@@ -58,6 +61,8 @@ static void create_keyspace(struct cluster_map *map, const struct change *change
                                                   .primaries = change->primaries}};
     auto_minimum_set(map, &created->keyspace, change->min_in_sync);
     memcpy(created->keyspace.name, change->name, sizeof created->keyspace.name);
+    if (cluster_map_speaks(map, LEVEL_0_8))
+        created->keyspace.options.pops = POPS_REDELIVER;
     keyspace_options_set(&created->keyspace.options, &change->options, change->sets_options);
     number_new_keyspace(map, change, change->name, created->keyspace.id);
 }

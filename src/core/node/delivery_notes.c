@@ -47,7 +47,8 @@ static node_set choose_recipients(const struct agreement *agreement)
 {
     node_id self = agreement_self(agreement);
     node_set others = cluster_map_live(&agreement->map) & ~node_bit(self);
-    node_set candidates = (others & agreement->map.voters) != 0 ? others & agreement->map.voters : others;
+    node_set candidates =
+        (others & agreement->map.voters) != 0 ? others & agreement->map.voters : others;
     node_set recipients = 0;
     for (unsigned i = 0; i < RECIPIENTS && candidates != 0; i++)
         recipients |= node_bit(node_set_nth(candidates, (self + i) % node_set_count(candidates)));
@@ -61,8 +62,9 @@ void delivery_notes_send(struct delivery_notes *state, struct effects *effects, 
     CHECK(notes.length % DELIVERY_NOTE_BYTES == 0);
     bool may_send = agreement_is_named(state->agreement) && RULE(SEND_NOTES);
     node_set recipients = may_send ? choose_recipients(state->agreement) : 0;
-    agreement_send_all(state->agreement, effects, state->recipients & ~recipients,
-                       &(struct message){.kind = MESSAGE_DELIVERY_NOTES, .delivery_notes.replaces = true});
+    agreement_send_all(
+        state->agreement, effects, state->recipients & ~recipients,
+        &(struct message){.kind = MESSAGE_DELIVERY_NOTES, .delivery_notes.replaces = true});
     state->recipients = recipients;
     struct message message = {.kind = MESSAGE_DELIVERY_NOTES, .delivery_notes.replaces = replaces};
     struct message_delivery_notes *body = &message.delivery_notes;

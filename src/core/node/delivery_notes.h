@@ -1,7 +1,7 @@
 // Exchanges the notes in which a gateway says which pending pops it is delivering (rule 103).
 //
-// A gateway sends its notes to two other members, which keep the notes in
-// memory. If the gateway fails, the notes are *inherited*, and the Redis server confirms their pops.
+// A gateway sends its notes to two other members, which keep the notes in memory. If the gateway
+// fails, the notes are *inherited*, and the Redis server confirms their pops.
 //
 // Invariants
 //  1. A message either adds to the sender's notes or replaces them. None is acknowledged.
@@ -48,8 +48,8 @@ void delivery_notes_init(struct delivery_notes *state, const struct agreement *a
 void delivery_notes_release(struct delivery_notes *state);
 
 // Sends this node's notes, which are borrowed.
-void delivery_notes_send(struct delivery_notes *state, struct effects *effects,
-                         struct slice notes, bool replaces);
+void delivery_notes_send(struct delivery_notes *state, struct effects *effects, struct slice notes,
+                         bool replaces);
 // Inherits all notes of this node's previous process, which are borrowed.
 void delivery_notes_recover(struct delivery_notes *state, struct slice notes);
 

@@ -402,6 +402,7 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     server->front.measure = config->measure;
     server->front.room_bytes = config->room_bytes;
     server->front.compactor = config->compactor;
+    server->front.has_default_pops = config->has_default_pops;
     server->front.default_pops = config->default_pops;
     server->front.is_guest = config->is_guest;
     server->front.guest_addresses = config->guest_addresses;

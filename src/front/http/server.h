@@ -56,6 +56,7 @@ struct http_server_config {
     void *measure_context;                              // of these five
     struct compactor compactor;                         // of the data store; may be all zero
     bool is_guest;                                      // the node is a guest peer
+    bool has_default_pops;                              // otherwise the cluster's default applies
     enum pop_mode default_pops;  // of the strong keyspaces that are created through this server
     const struct routes *routes; // of an application, beside the server's own; borrowed, or NULL
     uint32_t connections_max;    // at most HTTP_CONNECTIONS_MAX, the default

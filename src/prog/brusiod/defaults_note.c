@@ -32,6 +32,7 @@ struct applied_defaults defaults_note_read(const char *directory)
         struct cursor in = cursor_of(buf_slice(&content));
         applied.given = (unsigned)cursor_varint_max(&in, SETS_ALL_OPTIONS);
         keyspace_options_decode(&in, &applied.options);
+        applied.follows_redelivery = cursor_left(&in) > 0 && cursor_u8(&in) == 1;
         error = cursor_finish(&in);
     }
     buf_release(&content);
@@ -47,6 +48,8 @@ void defaults_note_write(const char *directory, const struct applied_defaults *a
     buf_init(&content, FILE_PAGE_BYTES);
     buf_append_varint(&content, applied->given);
     keyspace_options_encode(&content, &applied->options);
+    if (applied->follows_redelivery)
+        buf_append_u8(&content, 1);
     enum err error = transfer_defaults(directory, true, &content);
     buf_release(&content);
     if (error != ERR_OK)

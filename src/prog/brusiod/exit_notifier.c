@@ -166,7 +166,8 @@ static void warn(const char *problem)
 }
 
 // Returns the result of `fork`, but only in the node's process.
-static pid_t fork_notifier(int node_end, int notifier_end, const volatile uint64_t *used_notes, char **arguments)
+static pid_t fork_notifier(int node_end, int notifier_end, const volatile uint64_t *used_notes,
+                           char **arguments)
 {
     bool is_first = getpid() == 1;
     pid_t child = fork();
@@ -203,7 +204,8 @@ void exit_notifier_start(struct exit_notifier *notifier, char **arguments)
     sigprocmask(SIG_SETMASK, &all, &usual);
     pid_t child = fork_notifier(ends[0], ends[1], used_notes, arguments);
     if (child >= 0) {
-        *notifier = (struct exit_notifier){.is_running = true, .socket = ends[0], .child = child, .used_notes = used_notes};
+        *notifier = (struct exit_notifier){
+            .is_running = true, .socket = ends[0], .child = child, .used_notes = used_notes};
     } else {
         warn("cannot start the exit notifier");
         close(ends[0]);

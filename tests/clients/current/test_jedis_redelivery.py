@@ -1,4 +1,4 @@
-"""Jedis closes its connections with a reset. With --pops redeliver, it must still get each job once."""
+"""Jedis closes its connections with a reset. It must still get each job once."""
 
 import os
 import subprocess
@@ -17,7 +17,7 @@ JOBS = 200
 class JedisRedelivery(cluster.ClusterTest):
     def test_no_delivered_job_returns(self) -> None:
         redis_ports = ports.free(3)
-        nodes = daemons.Daemons(3, "--pops", "redeliver", redis_ports=redis_ports)
+        nodes = daemons.Daemons(3, redis_ports=redis_ports)
         self.own_clusters = [nodes]
         self.addCleanup(nodes.end)
         nodes.start()

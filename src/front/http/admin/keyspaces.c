@@ -253,9 +253,8 @@ static bool take_strong(struct exchange *exchange, const json_t *fields,
                               .replication_factor = REPLICATION_FACTOR_DEFAULT,
                               .sets_primaries = true,
                               .primaries = PRIMARIES_ONE,
+                              .sets_options = exchange->front->has_default_pops ? SETS_POPS : 0,
                               .options.pops = exchange->front->default_pops};
-    if (change->options.pops != POPS_ONCE)
-        change->sets_options = SETS_POPS;
     if (!optimistic_refuse_settings(exchange, fields) ||
         !take_only(exchange, fields, names, sizeof names / sizeof names[0]) ||
         !take_name(exchange, fields, change->name))

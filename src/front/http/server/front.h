@@ -106,6 +106,7 @@ struct front {
     struct table quota_accounts; // owns its nodes (personal_quota.h)
     struct refusals refusals;
     struct trusted_proxies proxies;
+    bool has_default_pops;
     enum pop_mode default_pops; // of new strong keyspaces
     struct event_log event_log;
     struct time_series time_series; // metrics_history.h

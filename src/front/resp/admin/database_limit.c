@@ -137,10 +137,24 @@ static bool has_just_joined(const struct resp *resp)
     return resp->settings.is_new_node && resp_live_id(resp) != host_map(resp->host)->nodes[0].id;
 }
 
+// The cluster version that makes redelivery the default turns it on in every database, so the
+// node's own setting must be applied again.
+static void follow_redelivery(struct resp *resp)
+{
+    struct applied_defaults *applied = &resp->settings.applied;
+    const struct cluster_map *map = host_map(resp->host);
+    if (applied->follows_redelivery || map == NULL || !cluster_map_speaks(map, LEVEL_0_8))
+        return;
+    applied->follows_redelivery = true;
+    applied->options.pops = POPS_REDELIVER;
+    resp->limits.pending |= resp->limits.given & SETS_POPS;
+}
+
 void database_limit_apply_settings(struct resp *resp)
 {
     struct database_limits *limits = &resp->limits;
     struct applied_defaults *applied = &resp->settings.applied;
+    follow_redelivery(resp);
     if (limits->pending == 0 || !host_is_serving(resp->host))
         return;
     // The end is noticed with the map that brings it, so that a prompt stop does not miss it.

@@ -11,6 +11,7 @@
 struct applied_defaults {
     struct keyspace_options options; // those that were never given have the built-in defaults
     unsigned given;                  // the bits of enum keyspace_option
+    bool follows_redelivery;         // they were applied after the cluster made that its default
 };
 
 // A zeroed value turns every feature off. The strings are borrowed until the server is closed.

@@ -47,8 +47,9 @@ static struct change next_change(const struct resp *resp, uint32_t number)
                             .sets_primaries = true,
                             .primaries = PRIMARIES_ONE};
     // The size limit and the eviction policy are not inherited: the new database may be a queue.
-    change.sets_options = keyspace_options_differences(&model->options, &change.options) &
-                          ~(unsigned)(SETS_SIZE_LIMIT | SETS_EVICTION);
+    change.sets_options =
+        (keyspace_options_differences(&model->options, &change.options) | SETS_POPS) &
+        ~(unsigned)(SETS_SIZE_LIMIT | SETS_EVICTION);
     keyspace_options_set(&change.options, &model->options, change.sets_options);
     keyspace_options_set(&change.options, &resp->limits.options, resp->limits.given);
     change.sets_options |= resp->limits.given;

@@ -33,7 +33,8 @@ bool pop_notes_add(struct pop_notes *notes, const struct pop_report *pop);
 // Sends the notes that were added to the other members. The messages leave at the end of the turn.
 void pop_notes_publish(struct pop_notes *notes, struct resp *resp);
 // Records locally that the replies of the next `count` of these notes are being sent. No system
-// call may come between this call and the sending, so that a killed process has done both or neither.
+// call may come between this call and the sending, so that a killed process has done both or
+// neither.
 void pop_notes_use(struct pop_notes *notes, size_t count);
 
 bool pop_notes_need_snapshot(const struct pop_notes *notes, uint64_t now_us);
