@@ -61,7 +61,8 @@ enum err change_check(const struct change *change)
 enum level change_level(const struct change *change)
 {
     bool has_password = is_of_permit(change) && change->permit.has_password;
-    return change->database.is_set || has_password ? LEVEL_0_8 : LEVEL_OLDEST;
+    bool is_new = change->database.is_set || has_password || change->kind == CHANGE_SIGN_OUT;
+    return is_new ? LEVEL_0_8 : LEVEL_OLDEST;
 }
 
 void change_encode(struct buf *out, const struct change *change)
@@ -98,6 +99,10 @@ void change_encode(struct buf *out, const struct change *change)
         buf_append_varint(out, change->epoch);
     if (change->kind == CHANGE_LINEAGE)
         lineage_encode(out, &change->lineage);
+    if (change->kind == CHANGE_SIGN_OUT) {
+        buf_append_u64_be(out, change->token);
+        browser_session_encode(out, change->session);
+    }
     if (change->kind == CHANGE_COUNTERS) {
         buf_append_varint(out, change->epoch);
         buf_append_varint(out, change->next_keyspace_id);
@@ -144,6 +149,10 @@ static void decode_fields(struct cursor *in, struct change *out)
         out->lease_ms = (uint32_t)cursor_varint_max(in, LEASE_MS_MOST);
     if (out->kind == CHANGE_LINEAGE)
         lineage_decode(in, &out->lineage);
+    if (out->kind == CHANGE_SIGN_OUT) {
+        out->token = cursor_u64_be(in);
+        out->session = browser_session_decode(in);
+    }
     if (out->kind == CHANGE_TIME_LIMIT)
         out->time_limit_ms = (uint32_t)cursor_varint_max(in, TIME_LIMIT_MS_MOST);
     if (is_of_permit(out))

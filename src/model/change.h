@@ -6,6 +6,7 @@
 #include "model/lineage.h"
 #include "model/optimistic_keyspace.h"
 #include "model/permit.h"
+#include "model/sign_outs.h"
 #include "model/stamp.h"
 
 enum change_kind {
@@ -29,6 +30,7 @@ enum change_kind {
     CHANGE_RESUME,   // keyspace, epoch: starts a new decision log in place of the one of that epoch
     CHANGE_LINEAGE,  // lineage: begins a restore, or finishes it if its epoch is not 0
     CHANGE_DATABASE, // keyspace, of either kind, and database
+    CHANGE_SIGN_OUT, // token, session
     CHANGE_KIND_COUNT
 };
 
@@ -58,6 +60,8 @@ struct change {
     struct optimistic_keyspace optimistic;
     struct permit permit;
     struct lineage lineage;
+    uint64_t token; // as in struct sign_out_table
+    struct browser_session session;
 };
 
 // Returns ERR_INVALID if a field is outside its documented range.

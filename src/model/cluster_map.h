@@ -29,6 +29,7 @@
 #include "model/node_set.h"
 #include "model/optimistic_keyspace.h"
 #include "model/permit.h"
+#include "model/sign_outs.h"
 #include "model/slot.h"
 #include "model/zone.h"
 
@@ -152,6 +153,7 @@ struct cluster_map {
     struct optimistic_keyspace optimistic[OPTIMISTIC_MAX];
     uint8_t permit_count;
     struct permit permits[PERMITS_MAX]; // in the order in which they were made
+    struct sign_out_table sign_outs;
 };
 
 // An empty map owns nothing. cluster_map_release leaves it empty.

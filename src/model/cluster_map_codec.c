@@ -135,6 +135,8 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     buf_append_varint(out, map->level);
     if (map->level >= STORED_LEVEL_RESTARTS)
         buf_append_varint(out, map->time_limit_ms);
+    if (map->level >= LEVEL_0_8)
+        sign_out_table_encode(out, &map->sign_outs);
     buf_append_u8(out, map->node_count);
     for (unsigned i = 0; i < map->node_count; i++) {
         encode_node(out, &map->nodes[i]);
@@ -322,6 +324,8 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
     in.failed |= bytes.length > CLUSTER_MAP_BYTES_MAX;
     if (out->level >= STORED_LEVEL_RESTARTS)
         out->time_limit_ms = (uint32_t)cursor_varint_max(&in, TIME_LIMIT_MS_MOST);
+    if (out->level >= LEVEL_0_8)
+        sign_out_table_decode(&in, &out->sign_outs);
     unsigned nodes = cursor_u8(&in);
     in.failed |= nodes > NODES_MAX;
     for (unsigned i = 0; i < nodes && !in.failed; i++) {

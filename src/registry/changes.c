@@ -204,6 +204,20 @@ enum err change_find_person(struct draft *draft, void *argument, struct errmsg *
     return get_person(draft, person->id, person, detail);
 }
 
+enum err change_sign_out(struct draft *draft, void *argument, struct errmsg *detail)
+{
+    const struct person_sign_out *sign_out = argument;
+    struct entry_key key =
+        entry_key_of(ENTRY_SIGN_OUTS, slice_of(sign_out->person, PERSON_ID_BYTES));
+    struct sign_outs list = {0};
+    struct slice value;
+    if (draft_get(draft, &key, &value) && entry_decode_sign_outs(value, &list) != ERR_OK)
+        return errmsg_set(detail, ERR_CORRUPT, "the person's list of sign-outs is damaged");
+    sign_outs_add(&list, sign_out->session);
+    sign_outs_encode(draft_put(draft, &key, 0), &list);
+    return ERR_OK;
+}
+
 // --- invitations
 
 // Returns one error for unknown, used and expired invitations, so that a client cannot tell them

@@ -45,6 +45,13 @@ registry_change change_person;
 // ERR_NOT_FOUND if there is none.
 registry_change change_find_person;
 
+struct person_sign_out {
+    uint8_t person[PERSON_ID_BYTES];
+    struct browser_session session;
+};
+// Stores a `struct person_sign_out`.
+registry_change change_sign_out;
+
 // --- invitations
 
 // Stores a `struct invitation`. It first records in the invitation how often each channel has been

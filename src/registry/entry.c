@@ -13,7 +13,8 @@ const char *entry_prefix(enum entry_kind kind)
         [ENTRY_DEVICE] = "device/",    [ENTRY_INVITATION] = "invitation/",
         [ENTRY_CHANNEL] = "channel/",  [ENTRY_MODERATION] = "moderation/",
         [ENTRY_RECEIPT] = "receipt/",  [ENTRY_REVOKED] = "revoked/",
-        [ENTRY_AUTHOR] = "author",     [ENTRY_UNKNOWN] = ""};
+        [ENTRY_AUTHOR] = "author",     [ENTRY_SIGN_OUTS] = "sign-outs/",
+        [ENTRY_UNKNOWN] = ""};
     return prefixes[kind];
 }
 
@@ -113,6 +114,13 @@ enum err entry_decode_number(struct slice value, uint64_t *out)
 {
     struct cursor in = cursor_of(value);
     *out = cursor_varint_max(&in, INT64_MAX);
+    return cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_CORRUPT;
+}
+
+enum err entry_decode_sign_outs(struct slice value, struct sign_outs *out)
+{
+    struct cursor in = cursor_of(value);
+    sign_outs_decode(&in, out);
     return cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_CORRUPT;
 }
 

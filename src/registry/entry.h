@@ -9,6 +9,7 @@
 //     device/ID                       the id of the person who owns the device
 //     invitation/ID                   an invitation (invitation.h)
 //     revoked/ID                      present for a while after the token was revoked
+//     sign-outs/ID                    a person's signed-out browser sessions (model/sign_outs.h)
 //     author                          for a while after a restore, the owner's author key
 //     channel/NAME                    the channel's generation, as a varint; absent for 0
 //     moderation/NAME/KIND SUBJECT    the channel's generation, then a ban or hide record
@@ -17,6 +18,7 @@
 #ifndef BRUSIO_REGISTRY_ENTRY_H
 #define BRUSIO_REGISTRY_ENTRY_H
 
+#include "model/sign_outs.h"
 #include "registry/invitation.h"
 
 #define ENTRY_KEY_BYTES_MAX 128u
@@ -34,6 +36,7 @@ enum entry_kind {
     ENTRY_RECEIPT,
     ENTRY_REVOKED,
     ENTRY_AUTHOR,
+    ENTRY_SIGN_OUTS,
     ENTRY_UNKNOWN
 };
 
@@ -85,6 +88,7 @@ void moderation_encode(struct buf *out, const struct moderation *moderation);
 WARN_UNUSED enum err moderation_decode(struct slice rest, struct slice value,
                                        struct moderation *out);
 WARN_UNUSED enum err entry_decode_number(struct slice value, uint64_t *out);
+WARN_UNUSED enum err entry_decode_sign_outs(struct slice value, struct sign_outs *out);
 WARN_UNUSED enum err entry_decode_person(struct slice rest, struct slice value, struct person *out);
 
 #endif

@@ -171,6 +171,19 @@ enum err registry_person(struct registry *registry, const uint8_t id[PERSON_ID_B
     return error;
 }
 
+enum err registry_sign_outs(struct registry *registry, const uint8_t id[PERSON_ID_BYTES],
+                            struct sign_outs *out)
+{
+    struct buf value;
+    struct entry_key key = entry_key_of(ENTRY_SIGN_OUTS, slice_of(id, PERSON_ID_BYTES));
+    enum err error = registry_entry(registry, key, &value);
+    *out = (struct sign_outs){0};
+    if (error == ERR_OK)
+        error = entry_decode_sign_outs(buf_slice(&value), out);
+    buf_release(&value);
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
+}
+
 enum err registry_revision(struct registry *registry, struct stamp *out)
 {
     struct buf value;

@@ -52,6 +52,9 @@ void registry_random(void *out, size_t length);
 WARN_UNUSED enum err registry_root(struct registry *registry, struct registry_root *out);
 WARN_UNUSED enum err registry_person(struct registry *registry, const uint8_t id[PERSON_ID_BYTES],
                                      struct person *out);
+// Returns ERR_OK and an empty list for a person who has never signed out.
+WARN_UNUSED enum err registry_sign_outs(struct registry *registry,
+                                        const uint8_t id[PERSON_ID_BYTES], struct sign_outs *out);
 // Reads any entry. Always initializes `value`, which the caller must release.
 WARN_UNUSED enum err registry_entry(struct registry *registry, struct entry_key key,
                                     struct buf *value);

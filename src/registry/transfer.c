@@ -61,7 +61,7 @@ static enum err append_converted(struct buf *batch, const struct gossip *gossip,
         error = convert_person(gossip, convert, rest, value, &converted);
     else if (kind == ENTRY_MODERATION)
         error = convert_moderation(gossip, convert, rest, value, &converted);
-    else if (kind == ENTRY_ROOT || kind == ENTRY_DEVICE)
+    else if (kind == ENTRY_ROOT || kind == ENTRY_DEVICE || kind == ENTRY_SIGN_OUTS)
         buf_append_slice(&converted, value);
     if (converted.length > 0) {
         buf_append_counted(batch, key);
@@ -161,6 +161,9 @@ static bool check_entry(enum entry_kind kind, struct slice rest, struct slice va
         return registry_root_decode(value, &root) == ERR_OK;
     case ENTRY_PERSON:
         return check_person(rest, value, highest);
+    case ENTRY_SIGN_OUTS:
+        return rest.length == PERSON_ID_BYTES &&
+               entry_decode_sign_outs(value, &(struct sign_outs){0}) == ERR_OK;
     case ENTRY_AUTHOR:
         return value.length == SIGNING_SECRET_BYTES;
     case ENTRY_DEVICE:
@@ -203,7 +206,7 @@ enum err change_restore(struct draft *draft, void *argument, struct errmsg *deta
             buf_append_slice(
                 draft_put(draft, &key, kind == ENTRY_AUTHOR ? draft->now_ms + AUTHOR_MS : 0),
                 value);
-        else if (!slice_equal(stored, value))
+        else if (kind != ENTRY_SIGN_OUTS && !slice_equal(stored, value))
             return errmsg_set(
                 detail, ERR_EXISTS,
                 "cannot restore people and moderation records: the cluster already has "

@@ -168,13 +168,15 @@ class Recovery(people.PeopleTest):
 
     def test_a_restore_keeps_notes_authors_bans_and_sessions(self) -> None:
         self.begin(1)
-        cookie = sign_in(self.clients["Anna"])
+        cookie, ended = sign_in(self.clients["Anna"]), sign_in(self.clients["Anna"])
+        self.expect(self.old.client(1).ask("DELETE", "/v1/session", Authorization=None, Cookie=ended), 204)
         backup = self.back_up()
         late_cookie = sign_in(self.add_person("Late", "films", nodes=self.old)[1])
         self.write_and_lose()
         new = self.restore(backup, 2)
         self.check_recovered(new)
         cluster.wait_for("the session is valid", lambda: session(new, cookie) == (True, False))
+        cluster.wait_for("the other one stays signed out", lambda: session(new, ended) == (False, False))
         cluster.wait_for("a lost session is not revoked", lambda: session(new, late_cookie) == (False, False))
         signed_out = new.client(1).ask("DELETE", "/v1/session", Authorization=None, Cookie=cookie, X_Brusio_Page="1")
         self.assertTrue(signed_out.headers["Set-Cookie"].startswith(cookie.split("=")[0] + "=;"))

@@ -270,6 +270,36 @@ static void change_permits(struct cluster_map *map, const struct change *change,
         if (strcmp(map->permits[i].name, change->permit.name) != 0)
             map->permits[kept++] = map->permits[i];
     map->permit_count = (uint8_t)kept;
+    uint64_t token = sha256_head(&change->permit.sum);
+    if (token != SIGN_OUT_ROOT_TOKEN) // an imported hash can be anything
+        sign_out_table_remove(&map->sign_outs, token);
+}
+
+// The sessions of a revoked token have ended with it.
+static bool is_signed_out(const struct cluster_map *map, const struct change *change)
+{
+    bool has_token = change->token == SIGN_OUT_ROOT_TOKEN;
+    for (unsigned i = 0; i < map->permit_count; i++)
+        has_token |= sha256_head(&map->permits[i].sum) == change->token;
+    const struct sign_outs list = sign_out_table_find(&map->sign_outs, change->token);
+    return !has_token || sign_outs_cover(&list, change->session);
+}
+
+static void add_sign_out(struct cluster_map *map, const struct change *change,
+                         struct progress *progress)
+{
+    if (is_signed_out(map, change))
+        return;
+    sign_out_table_add(&map->sign_outs, change->token, change->session);
+    progress->changed = true;
+}
+
+static enum err check_sign_out(const struct cluster_map *map, const struct change *change)
+{
+    _Static_assert(SIGN_OUT_TOKENS_MAX == PERMITS_MAX + 1, "every token has room");
+    return is_signed_out(map, change) || sign_out_table_has_room(&map->sign_outs, change->token)
+               ? ERR_OK
+               : ERR_TOO_LARGE;
 }
 
 static void delete_strong(struct cluster_map *map, unsigned index)
@@ -372,6 +402,8 @@ static void apply_change(struct cluster_map *map, const struct change *change, n
         progress->changed = true;
     } else if (change->kind == CHANGE_PERMIT_MAKE || change->kind == CHANGE_PERMIT_REVOKE) {
         change_permits(map, change, progress);
+    } else if (change->kind == CHANGE_SIGN_OUT) {
+        add_sign_out(map, change, progress);
     } else if (change->kind == CHANGE_HANDOVER) {
         hand_over(map, change, spared, progress);
     } else if (change->kind == CHANGE_RESUME) {
@@ -628,6 +660,8 @@ enum err next_map_check_change(const struct cluster_map *map, const struct chang
         return check_permit(map, &change->permit);
     if (change->kind == CHANGE_KEYSPACE_DELETE)
         return check_deletion(map, change->keyspace);
+    if (change->kind == CHANGE_SIGN_OUT)
+        return check_sign_out(map, change);
     if (change->kind == CHANGE_HANDOVER)
         return primary_handover_check(map, change);
     if (change->kind == CHANGE_REMOVE)
@@ -690,6 +724,8 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
         return map->lease_ms == change->lease_ms;
     case CHANGE_TIME_LIMIT:
         return cluster_map_time_limit_ms(map) == change->time_limit_ms;
+    case CHANGE_SIGN_OUT:
+        return is_signed_out(map, change);
     case CHANGE_PERMIT_MAKE:
         return has_permit(map, &change->permit);
     case CHANGE_PERMIT_REVOKE:

@@ -89,6 +89,7 @@ static bool change_equal(const struct change *a, const struct change *b)
            a->primaries == b->primaries && a->lease_ms == b->lease_ms && a->epoch == b->epoch &&
            a->time_limit_ms == b->time_limit_ms && a->next_keyspace_id == b->next_keyspace_id &&
            a->sets_options == b->sets_options && a->database.value == b->database.value &&
+           a->token == b->token && a->session.id == b->session.id &&
            keyspace_options_differences(&a->options, &b->options) == 0 &&
            strcmp(a->name, b->name) == 0 && strcmp(a->optimistic.name, b->optimistic.name) == 0 &&
            permit_is_same(&a->permit, &b->permit);

@@ -26,6 +26,25 @@ static void make(struct map_walk *walk, const char *name, const char *token)
     assert_true(next_map_satisfies(&walk->map, &change));
 }
 
+TEST_WITH(test_next_permits__keep_their_sign_outs_until_revoked, map_walk_open, map_walk_close)
+{
+    struct map_walk *walk = *state;
+    begin(walk);
+    walk->map.level = walk->map.nodes[0].level = LEVEL_KNOWN;
+    make(walk, "ann", "1");
+    struct change revoking = {.kind = CHANGE_PERMIT_REVOKE, .permit = walk->map.permits[0]};
+    struct change signing_out = {.kind = CHANGE_SIGN_OUT,
+                                 .token = sha256_head(&revoking.permit.sum),
+                                 .session = {.id = 7, .end_s = 1000}};
+    assert_false(next_map_satisfies(&walk->map, &signing_out));
+    assert_true(map_walk_change(walk, &signing_out));
+    assert_true(next_map_satisfies(&walk->map, &signing_out));
+    assert_int_equal(walk->map.sign_outs.count, 1);
+    assert_true(map_walk_change(walk, &revoking));
+    assert_int_equal(walk->map.sign_outs.count, 0);
+    assert_true(next_map_satisfies(&walk->map, &signing_out));
+}
+
 TEST_WITH(test_next_permits__are_made_and_revoked, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;

@@ -371,6 +371,9 @@ static void answer(struct host *host, const struct request *request, struct repl
         make_family(host, request->change);
         if (request->change->kind == CHANGE_PERMIT_MAKE)
             host->map.permits[host->map.permit_count++] = request->change->permit;
+        else if (request->change->kind == CHANGE_SIGN_OUT)
+            sign_out_table_add(&host->map.sign_outs, request->change->token,
+                               request->change->session);
         else if (request->change->kind == CHANGE_PERMIT_REVOKE)
             host->map.permit_count--;
     } else if (request->kind == REQUEST_EXPORT) {

@@ -427,7 +427,7 @@ static void answer_accepted(struct exchange *exchange)
              access_name(&access));
     person_json_answer(exchange, is_new ? 201 : 200, &redemption->person,
                        is_new ? work->token_secret : NULL);
-    (void)browser_session_begin(exchange, host_map(exchange->front->host), &access);
+    browser_session_begin(exchange, host_map(exchange->front->host), &access);
 }
 
 // Returns whether the request comes from a person who is signed in.

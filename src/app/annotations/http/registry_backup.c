@@ -53,7 +53,7 @@ static struct registry_backup_work *begin_registry_backup_work(struct exchange *
 static void advance_kind(struct registry_page *page)
 {
     static const enum entry_kind order[] = {ENTRY_ROOT, ENTRY_PERSON, ENTRY_DEVICE,
-                                            ENTRY_MODERATION};
+                                            ENTRY_MODERATION, ENTRY_SIGN_OUTS};
     for (size_t i = 0; i + 1 < sizeof order / sizeof *order && page->slot >= SLOTS; i++) {
         if (page->kind != order[i])
             continue;

@@ -40,7 +40,7 @@ void handle_session(struct exchange *exchange)
         members_put(answer, "revoked", json_true());
     if (signed_in) {
         members_put(answer, "expires",
-                    members_new_time(browser_session_begin(exchange, map, &access)));
+                    members_new_time(browser_session_renew(exchange, map, &access)));
         members_put(answer, "name", json_string(access_name(&access)));
         members_put(answer, "role", json_string(role_name(access.permit.role)));
         members_put(answer, "roaming", json_boolean(host_status(exchange->front->host).roams));
@@ -87,7 +87,7 @@ static void sign_in(struct exchange *exchange, const struct cluster_map *map, st
         login_fail_throttled(exchange);
     } else if (error == ERR_OK) {
         exchange_empty(exchange, 204);
-        (void)browser_session_begin(exchange, map, &access);
+        browser_session_begin(exchange, map, &access);
     } else {
         reject_token(exchange, token);
     }
@@ -106,8 +106,6 @@ void handle_session_begin(struct exchange *exchange)
 void handle_session_end(struct exchange *exchange)
 {
     const struct cluster_map *map = target_map(exchange);
-    if (map == NULL)
-        return;
-    exchange_empty(exchange, 204);
-    browser_session_end(exchange, map);
+    if (map != NULL)
+        browser_session_end(exchange, map);
 }

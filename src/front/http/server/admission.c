@@ -5,6 +5,7 @@
 #include "front/http/server/login.h"
 #include "front/http/server/personal.h"
 #include "front/http/server/router.h"
+#include "front/http/server/sign_out.h"
 
 #include <stdio.h>
 
@@ -38,8 +39,11 @@ static bool authenticate(struct exchange *exchange)
         return true;
     enum err session = browser_session_check(exchange, &exchange->access);
     bool has_session = session == ERR_OK;
-    if (has_session && (reads(exchange) || browser_session_is_of_page(exchange)))
+    if (has_session && (reads(exchange) || browser_session_is_of_page(exchange))) {
+        exchange->uses_cookie = true;
+        exchange->session = browser_session_of(exchange);
         return true;
+    }
     if (has_session)
         exchange_fail(exchange, 403, "not_from_page",
                       "a write that is authenticated by a session cookie requires the header "
@@ -166,6 +170,9 @@ void admission_check(struct exchange *exchange)
 bool admission_is_valid(struct exchange *exchange)
 {
     const struct front *front = exchange->front;
+    if (exchange->uses_cookie &&
+        sign_out_check(front, &exchange->access, exchange->session) == ERR_DENIED)
+        return false;
     if (exchange->access.is_personal)
         return personal_load(exchange) == ERR_OK;
     if (access_is_root(&exchange->access))

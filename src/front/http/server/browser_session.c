@@ -1,16 +1,26 @@
 #include "front/http/server/browser_session.h"
 
+#include "base/hash.h"
 #include "base/mac.h"
 #include "base/text.h"
 #include "front/http/server/forwarded.h"
 #include "front/http/server/personal.h"
+#include "front/http/server/sign_out.h"
+#include "registry/registry.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-enum { NAME_BYTES = 24, VALUE_BYTES = 128, TIME_DIGITS_MAX = 12, ATTRIBUTES_BYTES = 72 };
-enum { OTHER_COOKIES_MAX = 16 };
+enum { NAME_BYTES = 24, VALUE_BYTES = 160, TIME_DIGITS_MAX = 12, ATTRIBUTES_BYTES = 72 };
+enum { OTHER_COOKIES_MAX = 16, SESSION_ID_DIGITS = 16 };
+// A bit of the session's ID. A renewal has no Origin header, and must still keep the attribute.
+enum { SESSION_IS_SECURE = 1 };
+
+struct cookie {
+    struct browser_session session;
+    bool has_id; // otherwise the ID is a hash of the cookie, which its renewals inherit
+};
 
 _Static_assert(NAME_BYTES + VALUE_BYTES + FORWARDED_PREFIX_BYTES_MAX + ATTRIBUTES_BYTES <=
                    ANSWER_COOKIE_BYTES,
@@ -40,7 +50,7 @@ static void browser_session_name_of(const struct front *front, const struct clus
 
 // A person's cookie is portable: it depends only on the personal token, which a restore preserves.
 static void value_of(struct slice token, const struct cluster_map *map, const struct access *access,
-                     uint64_t end_s, char value[VALUE_BYTES])
+                     const struct cookie *cookie, char value[VALUE_BYTES])
 {
     const struct permit *permit = &access->permit;
     bool is_named = permit->name[0] != '\0';
@@ -50,7 +60,9 @@ static void value_of(struct slice token, const struct cluster_map *map, const st
     struct buf text;
     buf_init(&message, 2 * VALUE_BYTES);
     buf_append_format(&message, "session of %016" PRIx64 "%016" PRIx64 " until %" PRIu64,
-                      cluster.high, cluster.low, end_s);
+                      cluster.high, cluster.low, cookie->session.end_s);
+    if (cookie->has_id)
+        buf_append_format(&message, " as %016" PRIx64, cookie->session.id);
     if (is_named) {
         buf_append_format(&message, " for %s ", permit->name);
         text_append_hex(&message, slice_of(permit->sum.bytes, SHA256_BYTES));
@@ -58,7 +70,10 @@ static void value_of(struct slice token, const struct cluster_map *map, const st
     struct mac mac = mac_of(is_portable ? slice_of(permit->sum.bytes, SHA256_BYTES) : token,
                             buf_slice(&message));
     buf_init(&text, VALUE_BYTES);
-    buf_append_format(&text, "%" PRIu64 ".", end_s);
+    buf_append_format(&text, "%" PRIu64, cookie->session.end_s);
+    if (cookie->has_id)
+        buf_append_format(&text, "-%016" PRIx64, cookie->session.id);
+    buf_append_u8(&text, '.');
     personal_append_handle(&text, access);
     if (is_named)
         buf_append_u8(&text, '.');
@@ -68,19 +83,22 @@ static void value_of(struct slice token, const struct cluster_map *map, const st
     buf_release(&message);
 }
 
-// Parses the expiry time in a session cookie: the digits before the first '.'. Returns 0 if they
-// are malformed.
-static uint64_t end_of(struct slice value)
+// Parses the fields before the first '.'. The caller's comparison with the expected value rejects
+// anything malformed.
+static struct cookie cookie_of(struct slice value)
 {
-    uint64_t end_s = 0;
-    for (size_t i = 0; i < value.length && i <= TIME_DIGITS_MAX; i++) {
-        if (value.bytes[i] == '.')
-            return end_s;
-        if (!text_is_digit(value.bytes[i]))
-            return 0;
-        end_s = end_s * 10 + (uint64_t)(value.bytes[i] - '0');
+    struct cookie cookie = {0};
+    struct cursor in = cursor_of(value);
+    uint8_t next = cursor_u8(&in);
+    for (unsigned digits = 0; text_is_digit(next) && digits < TIME_DIGITS_MAX; digits++) {
+        cookie.session.end_s = cookie.session.end_s * 10 + (uint64_t)(next - '0');
+        next = cursor_u8(&in);
     }
-    return 0;
+    cookie.has_id =
+        next == '-' && text_read_hex_u64(cursor_bytes(&in, SESSION_ID_DIGITS), &cookie.session.id);
+    if (!cookie.has_id)
+        cookie.session.id = hash64(value, 0) & ~(uint64_t)SESSION_IS_SECURE;
+    return cookie;
 }
 
 // Looks up the token that a session cookie claims to belong to. A cookie without a token name
@@ -109,14 +127,14 @@ static enum err check_cookie(const struct exchange *exchange, const struct clust
 {
     char expected[VALUE_BYTES];
     struct slice given = exchange_cookie(exchange, name);
-    uint64_t end_s = end_of(given);
+    struct cookie cookie = cookie_of(given);
     struct access claimed;
-    if (end_s <= wall_s(exchange))
+    if (cookie.session.end_s <= wall_s(exchange))
         return ERR_NOT_FOUND;
     enum err error = find_browser_session_access(exchange->front, given, &claimed);
     if (error != ERR_OK)
         return error;
-    value_of(exchange->front->token, map, &claimed, end_s, expected);
+    value_of(exchange->front->token, map, &claimed, &cookie, expected);
     if (!mac_text_equal(given, slice_of_text(expected)))
         return ERR_NOT_FOUND;
     *out = claimed;
@@ -157,14 +175,28 @@ static void find_name(const struct exchange *exchange, const struct cluster_map 
     browser_session_name_of(exchange->front, map, name);
 }
 
+struct browser_session browser_session_of(const struct exchange *exchange)
+{
+    char name[NAME_BYTES];
+    find_name(exchange, host_map(exchange->front->host), name);
+    return cookie_of(exchange_cookie(exchange, name)).session;
+}
+
 enum err browser_session_check(const struct exchange *exchange, struct access *out)
 {
     const struct cluster_map *map = host_map(exchange->front->host);
     char name[NAME_BYTES];
+    struct access access;
     if (map == NULL)
         return has_any_session_cookie(exchange) ? ERR_UNAVAILABLE : ERR_NOT_FOUND;
     find_name(exchange, map, name);
-    return check_cookie(exchange, map, name, out);
+    enum err error = check_cookie(exchange, map, name, &access);
+    if (error != ERR_OK)
+        return error;
+    error = sign_out_check(exchange->front, &access, browser_session_of(exchange));
+    if (error == ERR_OK)
+        *out = access;
+    return error == ERR_DENIED ? ERR_NOT_FOUND : error;
 }
 
 bool browser_session_is_valid(const struct exchange *exchange, struct access *out)
@@ -186,28 +218,68 @@ static bool is_reached_over_https(const struct exchange *exchange)
 }
 
 static void set_cookie(struct exchange *exchange, const struct cluster_map *map, const char *value,
-                       uint64_t seconds)
+                       uint64_t seconds, bool is_secure)
 {
     char name[NAME_BYTES];
     find_name(exchange, map, name);
     struct slice path = forwarded_prefix(exchange_proxy_header(exchange, "X-Forwarded-Prefix"));
-    bool is_secure = is_reached_over_https(exchange);
     snprintf(exchange->answer.cookie, sizeof exchange->answer.cookie,
              "%s=%s; Path=%.*s; Max-Age=%" PRIu64 "; HttpOnly; SameSite=Strict%s", name, value,
              (int)path.length, (const char *)path.bytes, seconds, is_secure ? "; Secure" : "");
 }
 
-uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_map *map,
-                               const struct access *access)
+// No cookie that has been issued for the token expires later.
+static uint64_t latest_end_s(const struct exchange *exchange, const struct access *access)
+{
+    return sign_out_first_valid_end_s(exchange->front, access, wall_s(exchange) + SESSION_S);
+}
+
+static uint64_t issue_cookie(struct exchange *exchange, const struct cluster_map *map,
+                             const struct access *access, uint64_t id)
 {
     char value[VALUE_BYTES];
-    uint64_t end_s = wall_s(exchange) + SESSION_S;
-    value_of(exchange->front->token, map, access, end_s, value);
-    set_cookie(exchange, map, value, SESSION_S);
-    return end_s * 1000;
+    const struct cookie cookie = {.session = {.id = id, .end_s = latest_end_s(exchange, access)},
+                                  .has_id = sign_out_is_stored(exchange->front, map)};
+    value_of(exchange->front->token, map, access, &cookie, value);
+    set_cookie(exchange, map, value, SESSION_S,
+               (id & SESSION_IS_SECURE) != 0 || is_reached_over_https(exchange));
+    return cookie.session.end_s * 1000;
+}
+
+void browser_session_begin(struct exchange *exchange, const struct cluster_map *map,
+                           const struct access *access)
+{
+    uint64_t id;
+    registry_random(&id, sizeof id);
+    id &= ~(uint64_t)SESSION_IS_SECURE;
+    (void)issue_cookie(exchange, map, access,
+                       is_reached_over_https(exchange) ? id | SESSION_IS_SECURE : id);
+}
+
+uint64_t browser_session_renew(struct exchange *exchange, const struct cluster_map *map,
+                               const struct access *access)
+{
+    return issue_cookie(exchange, map, access, browser_session_of(exchange).id);
+}
+
+static void delete_cookie(struct exchange *exchange)
+{
+    exchange_empty(exchange, 204);
+    set_cookie(exchange, host_map(exchange->front->host), "", 0, is_reached_over_https(exchange));
 }
 
 void browser_session_end(struct exchange *exchange, const struct cluster_map *map)
 {
-    set_cookie(exchange, map, "", 0);
+    struct access access;
+    enum err error = browser_session_check(exchange, &access);
+    if (error == ERR_UNAVAILABLE) {
+        exchange_fail(exchange, 503, "unavailable", "this node is starting: retry in a moment");
+    } else if (error == ERR_OK && sign_out_is_stored(exchange->front, map)) {
+        struct browser_session session = browser_session_of(exchange);
+        uint64_t end_s = latest_end_s(exchange, &access);
+        session.end_s = end_s > session.end_s ? end_s : session.end_s;
+        sign_out_store(exchange, &access, session, delete_cookie);
+    } else {
+        delete_cookie(exchange);
+    }
 }

@@ -1,20 +1,22 @@
 // Browser sessions: a signed cookie that is accepted in place of a token.
 //
 // Guarantees
-//  1. Sessions are stateless. A cookie is valid at every node of the cluster, also after a restart,
-//     until it expires or its own token is revoked. A new root token or a restore ends all sessions
-//     except those of people.
+//  1. A cookie is valid at every node of the cluster, also after a restart, until it expires, its
+//     session is signed out (sign_out.h) or its own token is revoked. A new root token or a restore
+//     ends all sessions except those of people.
 //  2. The cookie contains no token. A stolen cookie could still be replayed, or be used to guess a
 //     weak root token offline. The cookie is therefore HttpOnly and expires.
 //
 // Browsers share cookies between all ports of a host, so the cookie's name includes the cluster id:
 //
-//     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<HMAC>
-//     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<token handle (personal.h)>.<HMAC>
+//     brusio-<cluster, 8 digits>=<expiry, Unix seconds>-<session>.<HMAC> brusio-<cluster, 8
+//     digits>=<expiry, Unix seconds>-<session>.<token handle (personal.h)>.<HMAC>
 //
-// The HMAC is keyed with the root token. It covers the cluster id and the expiry, and in the second
-// form also the named token's name and hash. A person's HMAC is instead keyed with that hash, and
-// omits the cluster id.
+// Below LEVEL_0_8, a member omits the session's ID, which is random.
+//
+// The HMAC is keyed with the root token. It covers the cluster id, the expiry and the session, and
+// in the second form also the named token's name and hash. A person's HMAC is instead keyed with
+// that hash, and omits the cluster id.
 //
 // The cookie is Secure if the browser uses HTTPS, to the node or to a proxy. Its path is the
 // sub-path that a trusted proxy reports, so that other applications on the same host do not receive
@@ -40,10 +42,17 @@ WARN_UNUSED enum err browser_session_check(const struct exchange *exchange, stru
 // Whether the request has the X-Brusio-Page header, which a cross-origin page cannot send.
 bool browser_session_is_of_page(const struct exchange *exchange);
 
-// browser_session_begin adds a new session cookie to the response and returns its expiry in Unix
-// milliseconds. browser_session_end deletes the cookie. `map` is the current cluster map.
-uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_map *map,
+// Returns the session of a request for which browser_session_check has succeeded.
+struct browser_session browser_session_of(const struct exchange *exchange);
+
+// Adds the cookie of a new session to the response. `map` is the current cluster map.
+void browser_session_begin(struct exchange *exchange, const struct cluster_map *map,
+                           const struct access *access);
+// Adds a later cookie of the request's session, and returns its expiry in Unix milliseconds.
+uint64_t browser_session_renew(struct exchange *exchange, const struct cluster_map *map,
                                const struct access *access);
+// Ends the request's session, if it has one, and answers. The cookie is deleted only once the
+// sign-out is stored, so that the browser can repeat a request that fails.
 void browser_session_end(struct exchange *exchange, const struct cluster_map *map);
 
 #endif

@@ -30,7 +30,7 @@
 // Of a channel with its family before it, as in "notes/home".
 #define KEYSPACE_PATH_BYTES_MAX (2 * KEYSPACE_NAME_BYTES_MAX + 1)
 
-#define ANSWER_COOKIE_BYTES 352
+#define ANSWER_COOKIE_BYTES 384
 
 struct MHD_Connection;
 struct exchange;
@@ -99,10 +99,12 @@ struct exchange {
     enum http_method method;           // METHOD_COUNT: one that no route has
     struct access access;              // of whoever asks
     struct person *person;             // owned; NULL unless `access` is personal
-    uint64_t token_generation;         // the front's, when the request was authenticated
-    struct slice rest;   // what follows the route's prefix, still percent-encoded; borrowed
-    bool has_length;     // it has a Content-Length
-    bool has_conditions; // it has an If-Match or If-None-Match
+    bool uses_cookie;                  // then `session` is the browser's
+    struct browser_session session;
+    uint64_t token_generation; // the front's, when the request was authenticated
+    struct slice rest;         // what follows the route's prefix, still percent-encoded; borrowed
+    bool has_length;           // it has a Content-Length
+    bool has_conditions;       // it has an If-Match or If-None-Match
     struct buf body;
     bool body_continues;  // `body` is a piece of an upload, and not its last one
     bool keeps_body;      // the handler needs it after a reply too

@@ -128,6 +128,56 @@ TEST_WITH(test_browser_session__ends, testbed_setup, testbed_teardown)
     assert_non_null(strstr(t->head, "=; Path=/; Max-Age=0; HttpOnly; SameSite=Strict\r\n"));
 }
 
+TEST_WITH(test_browser_session__a_renewal_stays_secure, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    char cookie[COOKIE_BYTES];
+    t->host.map.level = LEVEL_KNOWN;
+    assert_int_equal(ask(t, "POST /v1/session", "Origin: https://example.org\r\n", good), 204);
+    take_cookie(t, cookie);
+    assert_int_equal(ask(t, "GET /v1/session", cookie, ""), 200);
+    assert_non_null(strstr(t->head, "; Secure"));
+}
+
+TEST_WITH(test_browser_session__from_before_an_upgrade_can_sign_out, testbed_setup,
+          testbed_teardown)
+{
+    struct testbed *t = *state;
+    char old[COOKIE_BYTES];
+    char renewed[COOKIE_BYTES];
+    t->host.map.level = LEVEL_0_7;
+    sign_in(t, old);
+    assert_null(strchr(strrchr(old, '='), '-'));
+    t->host.map.level = LEVEL_0_8;
+    assert_int_equal(ask(t, "GET /v1/session", old, ""), 200);
+    take_cookie(t, renewed);
+    assert_int_equal(ask(t, "DELETE /v1/session", renewed, ""), 204);
+    assert_int_equal(ask(t, "GET /nodes", renewed, ""), 401);
+    assert_int_equal(ask(t, "GET /nodes", old, ""), 401);
+}
+
+TEST_WITH(test_browser_session__never_returns_after_many_sign_outs, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    char cookies[3 * SIGN_OUTS_MAX][COOKIE_BYTES];
+    char active[COOKIE_BYTES];
+    t->host.map.level = LEVEL_KNOWN;
+    sign_in(t, active);
+    for (unsigned i = 0; i < 3 * SIGN_OUTS_MAX; i++) {
+        t->host.now_us += LOGIN_INTERVAL_US;
+        t->host.wall_ms += LOGIN_INTERVAL_US / 1000;
+        sign_in(t, cookies[i]);
+        assert_int_equal(ask(t, "DELETE /v1/session", cookies[i], ""), 204);
+        assert_int_equal(ask(t, "GET /v1/session", active, ""), 200);
+        take_cookie(t, active);
+        for (unsigned earlier = 0; earlier <= i; earlier++)
+            assert_int_equal(ask(t, "GET /nodes", cookies[earlier], ""), 401);
+    }
+    t->host.wall_ms = FAKE_WALL_MS; // a clock that was wrong locks nobody out
+    sign_in(t, active);
+    assert_int_equal(ask(t, "GET /nodes", active, ""), 200);
+}
+
 TEST_WITH(test_browser_session__cannot_be_made_up, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
