@@ -115,6 +115,7 @@ static void report_survey(const struct net_seed *seed)
     while ((endpoint = endpoint_after(seed, endpoint)) != NULL) {
         struct family *family = strchr(endpoint->address.host, ':') != NULL ? &ipv6 : &ipv4;
         family->count++;
+        survey.has_self |= endpoint->is_self;
         if (endpoint->peer != 0)
             peers[survey.peer_count++] = endpoint->peer;
         if (endpoint->peer != 0 || endpoint->is_self)

@@ -23,7 +23,8 @@ void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *confi
 }
 
 static void record_answers(struct bootstrap *bootstrap, struct slice address,
-                           const uint64_t *store_ids, unsigned count, bool is_answered)
+                           const uint64_t *store_ids, unsigned count, bool is_answered,
+                           bool has_self)
 {
     CHECK(count <= NET_SEED_ADDRESSES_MAX);
     for (unsigned i = 0; i < bootstrap->seed_count; i++) {
@@ -31,6 +32,7 @@ static void record_answers(struct bootstrap *bootstrap, struct slice address,
         if (!slice_equal(address, slice_of_text(seed->address)))
             continue;
         seed->is_answered = is_answered;
+        seed->has_self = has_self;
         seed->store_id_count = count;
         memcpy(seed->store_ids, store_ids, count * sizeof *store_ids);
     }
@@ -38,13 +40,13 @@ static void record_answers(struct bootstrap *bootstrap, struct slice address,
 
 void bootstrap_on_met(struct bootstrap *bootstrap, uint64_t store_id, struct slice address)
 {
-    record_answers(bootstrap, address, &store_id, store_id == PEER_SEED ? 0 : 1, true);
+    record_answers(bootstrap, address, &store_id, store_id == PEER_SEED ? 0 : 1, true, false);
 }
 
 void bootstrap_on_survey(struct bootstrap *bootstrap, const struct net_survey *survey)
 {
     record_answers(bootstrap, slice_of_text(survey->name), survey->peers, survey->peer_count,
-                   survey->is_complete);
+                   survey->is_complete, survey->has_self);
 }
 
 // Returns whether the node `store_id` is currently asking to join this node. While this node has no
@@ -66,11 +68,29 @@ static bool has_only_free_nodes(const struct bootstrap_seed *seed,
     return seed->is_answered;
 }
 
+static bool has_enough_nodes(const struct bootstrap *bootstrap)
+{
+    _Static_assert(BOOTSTRAP_NODES_MIN == 3, "this node and two different others");
+    const uint64_t *other = NULL;
+    for (unsigned i = 0; i < bootstrap->seed_count; i++) {
+        const struct bootstrap_seed *seed = &bootstrap->seeds[i];
+        if (!seed->has_self)
+            return true;
+        for (unsigned j = 0; j < seed->store_id_count; j++) {
+            if (other != NULL && *other != seed->store_ids[j])
+                return true;
+            other = &seed->store_ids[j];
+        }
+    }
+    return bootstrap->seed_count == 0;
+}
+
 bool bootstrap_creates_cluster(const struct bootstrap *bootstrap,
                                const struct membership *membership, struct rng *rng,
                                uint64_t now_us, struct cluster_map *out)
 {
-    if (!bootstrap->is_wanted || membership->agreement->map.epoch > 0)
+    if (!bootstrap->is_wanted || membership->agreement->map.epoch > 0 ||
+        !has_enough_nodes(bootstrap))
         return false;
     for (unsigned i = 0; i < bootstrap->seed_count; i++)
         if (!has_only_free_nodes(&bootstrap->seeds[i], membership, now_us))

@@ -8,15 +8,21 @@
 // belongs to no cluster. The `--init` node with the lowest store id (persistent node ID) then
 // creates the cluster. If an address is a host name, every node that the name resolves to must
 // answer.
+//
+// A name for all nodes may list too few of them, for example only the node that has lost its disk.
+// If `--join` has only such names, at least BOOTSTRAP_NODES_MIN nodes must therefore be empty.
 #ifndef BRUSIO_CORE_NODE_BOOTSTRAP_H
 #define BRUSIO_CORE_NODE_BOOTSTRAP_H
 
 #include "core/node/membership.h"
 
+#define BOOTSTRAP_NODES_MIN 3
+
 // One `--join` address.
 struct bootstrap_seed {
     char address[ADDRESS_BYTES_MAX + 1];
     bool is_answered;                           // every node behind `address` has answered
+    bool has_self;                              // it is a host name that also stands for this node
     uint64_t store_ids[NET_SEED_ADDRESSES_MAX]; // the nodes that answered, except this node
     unsigned store_id_count;
 };

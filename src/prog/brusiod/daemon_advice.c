@@ -45,7 +45,8 @@ void daemon_advise(struct daemon_advice *advice, const struct daemon_options *op
     if (map == NULL && options->init)
         log_line(LOG_WARNING,
                  "no cluster yet: --init with --join bootstraps one only after every listed node "
-                 "(%s) has confirmed that it is not in a cluster",
+                 "(%s) has confirmed that it is not in a cluster. A name that also stands for this "
+                 "node must list at least three nodes; otherwise, list their addresses",
                  options->join);
     else if (map == NULL)
         log_line(LOG_WARNING,

@@ -106,6 +106,21 @@ TEST(test_bootstrap__waits_for_every_node_of_a_name)
     assert_false(begins(&scene));
 }
 
+TEST(test_bootstrap__a_name_for_all_nodes_must_list_three)
+{
+    static const uint64_t peers[] = {HIGHER, HIGHER, LOWER};
+    struct scene scene;
+    begin(&scene, "all:1");
+    ask(&scene, HIGHER, false, NOW_US);
+    ask(&scene, LOWER, false, NOW_US);
+    for (unsigned count = 0; count <= 3; count++) {
+        bootstrap_on_survey(
+            &scene.bootstrap,
+            &(struct net_survey){"all:1", peers, count, .is_complete = true, .has_self = true});
+        assert_int_equal(begins(&scene), count == 3);
+    }
+}
+
 TEST(test_bootstrap__of_several_one_begins)
 {
     struct scene scene;
