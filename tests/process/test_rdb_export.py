@@ -3,6 +3,7 @@
 import os
 import pathlib
 import shutil
+import subprocess
 import tempfile
 import unittest
 
@@ -66,6 +67,33 @@ class RdbExportTest(test_redis.RedisTest):
         self.assertEqual(contents(self.connect(port, 3)), contents(third))
         self.assertEqual(self.connect(port, 0).execute_command("FCALL", "answer", 0), 42)
         self.cluster.succeed("import", self.path, "--compare")
+
+    def redis_cli(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(["redis-cli", "-p", str(self.port(1)), *words], capture_output=True, text=True,
+                              env={**os.environ, "REDISCLI_AUTH": self.cluster.token}, check=False,
+                              timeout=cluster.COMMAND_SECONDS)
+
+    def test_redis_cli_downloads_the_keys_or_only_the_functions(self) -> None:
+        fill_groups(self.brusio)
+        self.brusio.set("{06S}key", "-" * 3_000_000)
+        self.brusio.execute_command("FUNCTION", "LOAD", library("answer", 42))
+        for option, expected in ("--rdb", contents(self.brusio)), ("--functions-rdb", {}):
+            ran = self.redis_cli(option, self.path)
+            self.assertEqual(ran.returncode, 0, ran)
+            loaded = self.connect(self.load_in_redis(), 0)
+            self.assertTrue(contents(loaded) == expected)
+            self.assertEqual(loaded.execute_command("FCALL", "answer", 0), 42)
+
+    def test_sync_is_refused_to_a_replica_and_to_a_writer(self) -> None:
+        token = self.cluster.succeed("--json", "tokens", "create", "writer", "--role", "write").json()["token"]
+        self.assertRaisesRegex(redis.ResponseError, "no permissions",
+                               self.connect(self.port(1), 0, token).execute_command, "SYNC")
+        self.assertIn("does not serve Redis replicas", self.redis_cli("--replica").stderr)
+        log = pathlib.Path(self.scratch, "log")
+        redis_servers.start(self, self.scratch, "--replicaof", "127.0.0.1", str(self.port(1)),
+                            "--masterauth", self.cluster.token, "--logfile", str(log))
+        cluster.wait_for("the replica's SYNC fails",
+                         lambda: "aborted replication with an error: ERR Brusio does not serve" in log.read_text())
 
     def test_options_select_a_part(self) -> None:
         self.brusio.set("other", 0)

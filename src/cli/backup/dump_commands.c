@@ -382,10 +382,11 @@ enum exit_code export_command(struct session *session)
         return session_usage(
             session,
             "--replace needs a URL such as redis://localhost:6379, and does not take --prefix");
-    if (redis_url_is_url(path) && options_have(&session->options, OPTION_RDB))
+    bool wants_rdb = options_have(&session->options, OPTION_RDB) ||
+                     options_have(&session->options, OPTION_FUNCTIONS_ONLY);
+    if (redis_url_is_url(path) && wants_rdb)
         return session_usage(session, "--rdb needs the name of a file instead of a URL");
-    bool is_rdb = !redis_url_is_url(path) && (options_have(&session->options, OPTION_RDB) ||
-                                              key_file_has_extension(path, ".rdb"));
+    bool is_rdb = !redis_url_is_url(path) && (wants_rdb || key_file_has_extension(path, ".rdb"));
     if (!is_rdb && options_have(&session->options, OPTION_COMPLETE))
         return session_usage(session, "--complete needs an RDB file, such as dump.rdb");
     if (redis_url_is_url(path))

@@ -60,6 +60,10 @@ static enum err find_exported_keyspaces(struct rdb_export *job, struct errmsg *d
         contents_remove(contents, i);
     }
     contents->prefix = session->options.text[OPTION_PREFIX];
+    if (options_have(&session->options, OPTION_FUNCTIONS_ONLY)) {
+        contents->prefix = SNAPSHOT_LIBRARY_PREFIX; // the nodes then skip almost all keys
+        json_array_clear(job->omissions);
+    }
     return ERR_OK;
 }
 
@@ -71,7 +75,8 @@ static enum err write_rdb_entry(void *context, size_t item, const struct snapsho
     const char *prefix = job->contents.prefix;
     progress_step(&job->progress, left);
     if (entry->type != SNAPSHOT_LIBRARY) {
-        if (prefix != NULL && !slice_begins(entry->key, slice_of_text(prefix)))
+        if (options_have(&job->session->options, OPTION_FUNCTIONS_ONLY) ||
+            (prefix != NULL && !slice_begins(entry->key, slice_of_text(prefix))))
             return ERR_OK;
         job->keys += snapshot_entry_chunk(entry).is_last;
     }

@@ -198,6 +198,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_IGNORE] = SPEC_TEXT("ignore", "CODE,...",
                                 "accept the losses or differences that have\n"
                                 "these codes"),
+    [OPTION_FUNCTIONS_ONLY] =
+        SPEC_FLAG("functions-only", "write an RDB file with only the function libraries"),
     [OPTION_RDB] = SPEC_TEXT("rdb", "SERVER",
                              "write an RDB file, whatever its name, for\n"
                              "redis, valkey or a release such as redis-6.2\n"

@@ -228,9 +228,9 @@ static const struct command files[] = {
                  "brusio export dump.rdb\n"
                  "brusio export redis://localhost:6379 --replace\n"
                  "brusio export users.csv --prefix user:",
-     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) |
-                OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_RDB) |
-                OPTION_BIT(OPTION_COMPLETE),
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_FUNCTIONS_ONLY) | BITS_KEY |
+                OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) |
+                OPTION_BIT(OPTION_RDB) | OPTION_BIT(OPTION_COMPLETE),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

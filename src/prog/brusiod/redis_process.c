@@ -85,62 +85,64 @@ static char **exporter_environment(const struct buf *own)
 }
 
 // Unlike fork, posix_spawn does not copy the page tables of the caches. Returns 0 or an errno.
-static int spawn_exporter(struct redis_process *process, char *program, char **environment)
+static int spawn_exporter(struct exporter *exporter, char *const *arguments, char **environment)
 {
-    char command[] = "export";
-    const char *server = process->options->redis_snapshot_format;
-    char format[sizeof "--rdb=+" + RDB_TARGET_TEXT_BYTES];
-    char complete[] = "--complete";
-    char file[PATH_MAX];
-    char *const arguments[] = {program, command, format, complete, file, NULL};
     posix_spawn_file_actions_t actions;
-    // A file that the server refuses is better than an outdated one that it loads.
-    snprintf(format, sizeof format, "--rdb=%s+", server != NULL ? server : "redis");
-    snprintf(file, sizeof file, "%s", process->options->redis.snapshot_file);
     CHECK(posix_spawn_file_actions_init(&actions) == 0);
-    CHECK(posix_spawn_file_actions_adddup2(&actions, process->errors, STDERR_FILENO) == 0);
+    CHECK(posix_spawn_file_actions_adddup2(&actions, exporter->errors, STDERR_FILENO) == 0);
     CHECK(posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
     CHECK(posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0) == 0);
-    int error = posix_spawnp(&process->exporter, program, &actions, NULL, arguments, environment);
+    int error = posix_spawnp(&exporter->pid, arguments[0], &actions, NULL, arguments, environment);
     posix_spawn_file_actions_destroy(&actions);
     return error;
 }
 
-static void forget_exporter(struct redis_process *process)
+static void forget_exporter(struct exporter *exporter)
 {
-    close(process->errors);
-    process->exporter = 0;
+    close(exporter->errors);
+    exporter->pid = 0;
 }
 
-static enum err start_exporter(void *self, struct errmsg *detail)
+static enum err start_exporter(const struct redis_process *process, struct exporter *exporter,
+                               const char *path, bool omits_keys, struct errmsg *detail)
 {
-    struct redis_process *process = self;
+    const char *server = process->options->redis_snapshot_format;
     char program[PATH_MAX];
+    char command[] = "export";
+    char format[sizeof "--rdb=+" + RDB_TARGET_TEXT_BYTES];
+    char file[PATH_MAX];
+    char complete[] = "--complete";
+    char functions[] = "--functions-only";
+    char *const arguments[] = {program, command, format, file, omits_keys ? functions : complete,
+                               NULL};
     struct buf variables;
-    process->errors = memfd_create("brusio-export", MFD_CLOEXEC);
-    if (process->errors < 0)
+    exporter->errors = memfd_create("brusio-export", MFD_CLOEXEC);
+    if (exporter->errors < 0)
         return errmsg_set(detail, ERR_IO, "cannot start brusio export: %s", strerror(errno));
     find_exporter(program);
+    // A file that the server refuses is better than an outdated one that it loads.
+    snprintf(format, sizeof format, "--rdb=%s+", server != NULL ? server : "redis");
+    snprintf(file, sizeof file, "%s", path);
     buf_init(&variables, SIZE_MAX);
     append_exporter_variables(&variables, process);
     char **environment = exporter_environment(&variables);
-    int error = spawn_exporter(process, program, environment);
+    int error = spawn_exporter(exporter, arguments, environment);
     free(environment);
     buf_release(&variables);
     if (error == 0)
         return ERR_OK;
-    forget_exporter(process);
+    forget_exporter(exporter);
     return errmsg_set(detail, ERR_IO, "cannot run %.300s: %s; install it beside brusiod", program,
                       strerror(error));
 }
 
 // --- its result
 
-static enum err describe_exporter_failure(const struct redis_process *process, int status,
+static enum err describe_exporter_failure(const struct exporter *exporter, int status,
                                           struct errmsg *detail)
 {
     char message[EXPORTER_MESSAGE_BYTES];
-    ssize_t length = pread(process->errors, message, sizeof message, 0);
+    ssize_t length = pread(exporter->errors, message, sizeof message, 0);
     while (length > 0 && message[length - 1] == '\n')
         length--;
     for (ssize_t i = 0; i < length; i++)
@@ -154,32 +156,113 @@ static enum err describe_exporter_failure(const struct redis_process *process, i
     return errmsg_set(detail, ERR_IO, "%.*s", (int)length, message);
 }
 
-static enum err poll_exporter(void *self, struct errmsg *detail)
+static enum err poll_exporter(struct exporter *exporter, struct errmsg *detail)
 {
-    struct redis_process *process = self;
     int status = 0;
     enum err error = ERR_OK;
-    pid_t ended = waitpid(process->exporter, &status, WNOHANG);
+    pid_t ended = waitpid(exporter->pid, &status, WNOHANG);
     if (ended == 0)
         return ERR_BUSY;
     if (ended < 0)
         error = errmsg_set(detail, ERR_IO, "cannot wait for brusio export: %s", strerror(errno));
     else if (status != 0)
-        error = describe_exporter_failure(process, status, detail);
-    else
-        outdated_snapshot_remove(process->options->redis.snapshot_file);
-    forget_exporter(process);
+        error = describe_exporter_failure(exporter, status, detail);
+    forget_exporter(exporter);
     return error;
 }
 
 // The exporter's temporary file has no name on most file systems, so SIGKILL leaves nothing.
+static void cancel_exporter(struct exporter *exporter)
+{
+    if (exporter->pid == 0)
+        return;
+    (void)kill(exporter->pid, SIGKILL);
+    (void)waitpid(exporter->pid, NULL, 0);
+    forget_exporter(exporter);
+}
+
+// --- saves
+
+static enum err start_snapshot_save(void *self, struct errmsg *detail)
+{
+    struct redis_process *process = self;
+    return start_exporter(process, &process->save, process->options->redis.snapshot_file, false,
+                          detail);
+}
+
+static enum err poll_snapshot_save(void *self, struct errmsg *detail)
+{
+    struct redis_process *process = self;
+    enum err error = poll_exporter(&process->save, detail);
+    if (error == ERR_OK)
+        outdated_snapshot_remove(process->options->redis.snapshot_file);
+    return error;
+}
+
 void redis_process_release(struct redis_process *process)
 {
-    if (process->exporter == 0)
-        return;
-    (void)kill(process->exporter, SIGKILL);
-    (void)waitpid(process->exporter, NULL, 0);
-    forget_exporter(process);
+    cancel_exporter(&process->save);
+}
+
+// --- exports for SYNC
+
+struct resp_export {
+    struct exporter exporter;
+    bool *is_number_used;
+    char path[PATH_MAX]; // removed as soon as the file is open
+    FILE *file;          // NULL until it is complete
+};
+
+static void end_sync_export(struct resp_export *export)
+{
+    cancel_exporter(&export->exporter);
+    (void)unlink(export->path);
+    if (export->file != NULL)
+        fclose(export->file);
+    *export->is_number_used = false;
+    free(export);
+}
+
+static enum err start_sync_export(void *self, bool omits_keys, struct resp_export **out,
+                                  struct errmsg *detail)
+{
+    struct redis_process *process = self;
+    unsigned number = 0;
+    while (number < REDIS_EXPORTS_MAX && process->is_exporting[number])
+        number++;
+    if (number == REDIS_EXPORTS_MAX)
+        return errmsg_set(detail, ERR_BUSY, "%d other clients are running SYNC; try again later",
+                          REDIS_EXPORTS_MAX);
+    struct resp_export *export = memory_zeroed(1, sizeof *export);
+    process->is_exporting[number] = true;
+    export->is_number_used = &process->is_exporting[number];
+    snprintf(export->path, sizeof export->path, "%s/sync-%u.rdb", process->options->data_directory,
+             number);
+    enum err error = start_exporter(process, &export->exporter, export->path, omits_keys, detail);
+    if (error == ERR_OK)
+        *out = export;
+    else
+        end_sync_export(export);
+    return error;
+}
+
+static enum err poll_sync_export(struct resp_export *export, uint64_t *bytes, struct errmsg *detail)
+{
+    struct stat status;
+    enum err error = poll_exporter(&export->exporter, detail);
+    if (error != ERR_OK)
+        return error;
+    export->file = fopen(export->path, "re");
+    if (export->file == NULL || fstat(fileno(export->file), &status) != 0)
+        return errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", export->path, strerror(errno));
+    (void)unlink(export->path);
+    *bytes = (uint64_t)status.st_size;
+    return ERR_OK;
+}
+
+static bool read_sync_export(struct resp_export *export, uint8_t *out, size_t length)
+{
+    return fread(out, 1, length, export->file) == length;
 }
 
 // --- the other operations
@@ -217,8 +300,12 @@ static void send_own_sigterm(void *self)
 
 struct resp_process redis_process_port(struct redis_process *process)
 {
-    static const struct resp_process_ops ops = {.start_save = start_exporter,
-                                                .poll_save = poll_exporter,
+    static const struct resp_process_ops ops = {.start_save = start_snapshot_save,
+                                                .poll_save = poll_snapshot_save,
+                                                .start_export = start_sync_export,
+                                                .poll_export = poll_sync_export,
+                                                .read_export = read_sync_export,
+                                                .end_export = end_sync_export,
                                                 .snapshot_time_s = snapshot_file_time_s,
                                                 .retire_snapshot = retire_snapshot_file,
                                                 .is_snapshot_retired = is_snapshot_file_retired,

@@ -1,7 +1,7 @@
 // Implements front/resp/connection/resp_process.h for the daemon.
 //
-// A save runs `brusio export` as a child process, which reads a snapshot of the store through the
-// node's HTTP port. That keeps one encoder of RDB files, and its work off the event loop.
+// A save or SYNC runs `brusio export` as a child process, which reads a snapshot through the node's
+// HTTP port. That keeps one encoder of RDB files, and its work off the event loop.
 #ifndef BRUSIO_PROG_BRUSIOD_REDIS_PROCESS_H
 #define BRUSIO_PROG_BRUSIOD_REDIS_PROCESS_H
 
@@ -9,13 +9,20 @@
 
 #include <sys/types.h>
 
+struct exporter {
+    pid_t pid;  // 0 unless it runs
+    int errors; // an anonymous file with its standard error, while it runs
+};
+
+enum { REDIS_EXPORTS_MAX = 4 };
+
 // The pointers are borrowed. The other fields start zeroed.
 struct redis_process {
     const struct daemon_options *options;
     const char *token; // the root token in effect
     uint16_t http_port;
-    pid_t exporter; // 0 unless a save runs
-    int errors;     // an anonymous file with the exporter's standard error, while it runs
+    struct exporter save;
+    bool is_exporting[REDIS_EXPORTS_MAX]; // each export for SYNC has a number, which names its file
 };
 
 // The result borrows `process`.

@@ -85,7 +85,8 @@ static bool awaits_upgrade(const struct client *client, const struct command *co
 
 static bool needs_connection(const struct command *command)
 {
-    static const char *const names[] = {"auth", "monitor", "client|reply", "client|tracking"};
+    static const char *const names[] = {"auth", "monitor", "sync", "client|reply",
+                                        "client|tracking"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(command->name, names[i]) == 0)
             return true;

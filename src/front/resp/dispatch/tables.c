@@ -20,6 +20,7 @@ extern const struct command save_commands[];
 extern const struct command script_gateway_commands[];
 extern const struct command sentinel_commands[];
 extern const struct command slowlog_commands[];
+extern const struct command sync_commands[];
 extern const struct command transaction_commands[];
 extern const struct command wait_commands[];
 extern const struct command walk_commands[];
@@ -41,6 +42,7 @@ const struct command_family front_families[] = {
     {"scripting", script_gateway_commands},
     {"sentinel", sentinel_commands},
     {"server", slowlog_commands},
+    {"server", sync_commands},
     {"transactions", transaction_commands},
     {"server", wait_commands},
     {"generic", walk_commands},
