@@ -34,6 +34,7 @@ struct option_spec {
     // These apply only to the settings of a daemon (settings.h).
     bool is_list;           // the option accepts several values
     bool is_reloaded;       // a new value takes effect without a restart
+    bool is_common;         // a new member should have the same value
     uint64_t default_value; // of a number or a choice
     const char *redis_name; // the directive of redis.conf with the same values and meaning, or NULL
 };

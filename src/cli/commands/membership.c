@@ -2,6 +2,7 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/percent.h"
 #include "cli/util/advice.h"
 #include "cli/util/interrupt.h"
 #include "cli/session/moves.h"
@@ -104,6 +105,34 @@ enum err membership_command(struct join_command *command, const struct session *
     add_file(command, session, "key");
     add_word(command, "--join");
     add_word(command, through->peer_address);
+    command->through = command->words[command->count - 1];
+    return ERR_OK;
+}
+
+// A node of the previous release cannot tell its settings, and none tells them to a lesser token.
+static enum err add_redis_options(struct join_command *command, struct session *session,
+                                  const char *peer_address, struct errmsg *detail)
+{
+    json_t *answer = NULL;
+    struct buf path;
+    buf_init(&path, SIZE_MAX);
+    buf_append_format(&path, "/v1/cluster/join?listen=");
+    percent_append(&path, slice_of_text(peer_address));
+    buf_append_u8(&path, 0);
+    enum err error = client_ask_json(&session->client, METHOD_GET, (const char *)path.bytes, NULL,
+                                     &answer, detail);
+    const json_t *options = json_object_get(answer, "options");
+    if (json_array_size(options) > MEMBERSHIP_WORDS_MAX - command->count)
+        error = errmsg_set(detail, ERR_TOO_LARGE, "the members have too many Redis settings");
+    for (size_t i = 0; error == ERR_OK && i < json_array_size(options); i++)
+        if (json_is_string(json_array_get(options, i)))
+            add_word(command, json_string_value(json_array_get(options, i)));
+    json_decref(answer);
+    buf_release(&path);
+    if (error != ERR_NOT_FOUND && error != ERR_FORBIDDEN)
+        return error;
+    fprintf(stderr, "warning: add the members' Redis and Sentinel settings to the command; reading "
+                    "them needs an admin token and an upgraded node\n");
     return ERR_OK;
 }
 
@@ -114,7 +143,9 @@ static void print_command(const struct join_command *command, const struct node_
     for (size_t i = 0; i < command->count; i++) {
         // An option and its value to a line.
         if (i > 0)
-            buf_append_slice(&text, slice_of_text(i % 2 == 1 ? " \\\n      " : " "));
+            buf_append_slice(
+                &text,
+                slice_of_text(strncmp(command->words[i], "--", 2) == 0 ? " \\\n      " : " "));
         advice_quote(&text, command->words[i]);
     }
     printf("Run this on the new node's machine:\n\n  %.*s\n\n", (int)text.length,
@@ -122,7 +153,7 @@ static void print_command(const struct join_command *command, const struct node_
     buf_release(&text);
     printf("The files named in the command must contain the root token and the cluster key.\n"
            "The data directory must be empty or not exist.\n");
-    const char *through = command->words[command->count - 1];
+    const char *through = command->through;
     const char *before = "It can also join through";
     for (size_t i = 0; i < list->count; i++) {
         const struct node_entry *entry = &list->entries[i];
@@ -178,6 +209,8 @@ enum err membership_add(struct session *session, const char *peer_address, bool 
     enum err e = node_list_fetch(&list, &session->client, detail);
     if (e == ERR_OK)
         e = membership_command(command, session, &list, peer_address, detail);
+    if (e == ERR_OK)
+        e = add_redis_options(command, session, peer_address, detail);
     if (e != ERR_OK)
         goto done;
     bool member = node_list_find_peer(&list, peer_address) != NULL;

@@ -9,12 +9,13 @@
 #include "cli/client/node_list.h"
 #include "cli/session/session.h"
 
-enum { MEMBERSHIP_WORDS_MAX = 16, MEMBERSHIP_WORD_BYTES = 4400 };
+enum { MEMBERSHIP_WORDS_MAX = 128, MEMBERSHIP_WORD_BYTES = 4400 };
 
 // The command line that starts a new node.
 struct join_command {
     size_t count;
     char words[MEMBERSHIP_WORDS_MAX][MEMBERSHIP_WORD_BYTES];
+    const char *through; // the value of --join, among the words
 };
 
 // "host:port" with a port from 1 to 65535, and a host that others could connect to.

@@ -407,6 +407,7 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     server->front.default_pops = config->default_pops;
     server->front.is_guest = config->is_guest;
     server->front.guest_addresses = config->guest_addresses;
+    server->front.join_options = config->join_options;
     server->front.measure_load = config->measure_load;
     server->front.call_redis = config->call_redis;
     server->front.measure_context = config->measure_context;

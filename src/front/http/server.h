@@ -51,9 +51,11 @@ struct http_server_config {
     uint64_t (*room_bytes)(void *context);
     // Appends the addresses of the guest ports for an invitation, separated by commas; may be NULL.
     void (*guest_addresses)(void *context, struct buf *out);
+    // Appends the Redis options for a new node at that peer address, each with a NUL; may be NULL.
+    void (*join_options)(void *context, const char *listen, struct buf *out);
     struct process_load (*measure_load)(void *context); // for the history; may be NULL
     redis_call_start *call_redis;                       // may be NULL
-    void *measure_context;                              // of these five
+    void *measure_context;                              // of these six
     struct compactor compactor;                         // of the data store; may be all zero
     bool is_guest;                                      // the node is a guest peer
     bool has_default_pops;                              // otherwise the cluster's default applies

@@ -123,6 +123,7 @@ struct front {
     front_room *room_bytes; // NULL: not known
     // As in http_server_config.
     void (*guest_addresses)(void *context, struct buf *out);
+    void (*join_options)(void *context, const char *listen, struct buf *out);
     struct process_load (*measure_load)(void *context);
     redis_call_start *call_redis;
     void *measure_context;      // of these five

@@ -46,6 +46,7 @@ void handle_cluster_commands(struct exchange *exchange);
 void handle_cluster_clients(struct exchange *exchange);
 
 // cluster_plan.c: what a change would do.
+void handle_cluster_join(struct exchange *exchange);
 void handle_cluster_plan(struct exchange *exchange);
 
 // events.c: all that a page follows.

@@ -1,5 +1,6 @@
 // Instructions for adding a node. The page cannot start a process, so it shows the command to run.
 import { html, useState } from "../base/library.js";
+import { useResource } from "../base/api.js";
 
 // The default ports of a package installation.
 const HTTP_PORT = 5000;
@@ -20,10 +21,17 @@ function joinCommand(listen, member) {
     return `brusiod --data brusio-data --http ${host}:${httpPort} --listen ${host}:${port} ${SECRETS} --join ${member}`;
 }
 
+/** @param {string} word */
+const quote = (word) => (/^[\w.,:/=+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
 /** @param {{nodes: ClusterNode[]}} props */
 export function Join({ nodes }) {
     const [listen, setListen] = useState(`new-machine:${PEER_PORT}`);
     const member = nodes.find((node) => node.state === "up")?.peer_address ?? "HOST:PORT";
+    const address = /:\d+$/.test(listen) ? listen : `${listen}:${PEER_PORT}`;
+    /** @type {Resource<{options: string[]}>} */
+    const { value } = useResource(`/v1/cluster/join?listen=${encodeURIComponent(address)}`);
+    const command = [joinCommand(listen, member), ...(value?.options ?? []).map(quote)].join(" ");
     return html`<details class="card"><summary>Add a node</summary>
         <p>A new node joins the cluster when you start it. It copies its share of the data while reads and writes continue.</p>
         <p>For a local cluster that was started with <code>make run</code>, run:</p>
@@ -31,7 +39,7 @@ export function Join({ nodes }) {
         <p>For another machine, copy this cluster's <code>token</code> and <code>key</code> files to it and run the command below there.</p>
         <label>Peer address of the new node
             <input value=${listen} onInput=${(event) => setListen(event.currentTarget.value.trim())} spellcheck=${false} /></label>
-        <pre class="mono">${joinCommand(listen, member)}</pre>
+        <pre class="mono">${command}</pre>
         ${
             LOOPBACK.test(member) &&
             !LOOPBACK.test(listen) &&
