@@ -221,7 +221,8 @@ test("a node joins and restarts with the suggested command, and can be removed",
         const command = (await page.getByText(/^brusiod --data/).innerText()).replaceAll("\\\n", " ").split(/\s+/);
         // The Redis options follow, and their ports may be in use.
         const words = command.slice(1, command.indexOf("--join") + 2);
-        const start = () => spawn(process.env.BRUSIO_PROGRAM, words, { cwd: process.env.BRUSIO_FILES, stdio: "ignore" });
+        const start = () =>
+            spawn(process.env.BRUSIO_PROGRAM, words, { cwd: process.env.BRUSIO_FILES, stdio: "ignore" });
         let node = start();
         try {
             await page.getByText("All 4 nodes are up.").waitFor();
