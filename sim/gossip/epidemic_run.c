@@ -1,8 +1,11 @@
 #include "sim/gossip/epidemic_run.h"
 
 #include "base/check.h"
+#include "sim/check/doubt_operator.h"
 #include "sim/gossip/epidemic_bookings.h"
 #include "sim/gossip/epidemic_checks.h"
+
+#include <inttypes.h>
 
 enum {
     SECOND_US = 1000000,
@@ -46,6 +49,18 @@ static uint64_t crossing_us(const struct run *run)
                             : CROSSINGS * bytes * SECOND_US / bytes_per_s;
 }
 
+static void resolve_doubts(struct epidemic_world *world)
+{
+    for (uint32_t i = 0; i < world->peer_count; i++) {
+        struct epidemic_peer *peer = &world->peers[i];
+        struct replica *replica = epidemic_peer_replica(peer);
+        if (replica == NULL || !doubt_operator_discard_all(&replica->space, &peer->effects))
+            continue;
+        epidemic_world_trace(world, "the operator discards the doubts of peer %" PRIu32, i);
+        epidemic_peer_after_step(peer);
+    }
+}
+
 // The quiet time: everybody is there, and has so many sessions.
 static bool settle(struct run *run, bool (*settled)(const struct epidemic_world *))
 {
@@ -56,6 +71,7 @@ static bool settle(struct run *run, bool (*settled)(const struct epidemic_world 
     while (epidemic_world_now_us(world) < end_us && world->violation == NULL) {
         if (settled(world))
             return true;
+        resolve_doubts(world);
         run_for(world, LOOK_US);
     }
     return settled(world);

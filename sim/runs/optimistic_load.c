@@ -4,6 +4,7 @@
 #include "core/gossip/replica.h"
 #include "core/gossip/upkeep.h"
 #include "core/node/peering.h"
+#include "sim/check/doubt_operator.h"
 #include "sim/check/stability_check.h"
 
 #include <inttypes.h>
@@ -412,11 +413,15 @@ void optimistic_load_act(struct optimistic_load *load)
 static void accept_loss(void *context, const struct node_parts *parts)
 {
     const struct optimistic_load *load = context;
+    struct list *replicas = &parts->peering->gossip.replicas;
+    for (struct list *at = replicas->next; at != replicas; at = at->next)
+        if (doubt_operator_discard_all(&LIST_ITEM(at, struct replica, link)->space, parts->effects))
+            cluster_sim_trace(load->cluster, "the operator discards the values in doubt");
     if (upkeep_accept_loss(&parts->peering->gossip, parts->effects, load->id))
         cluster_sim_trace(load->cluster, "the operator accepts the loss of the only member");
 }
 
-// A damaged replica refuses reads of absent keys. Only a sole member needs the operator (rule R17).
+// A damaged replica refuses reads of absent keys. Its repair may need the operator (rule R17).
 static void await_repair(struct optimistic_load *load, uint32_t node)
 {
     enum { REPAIR_POLL_US = 500 * 1000, REPAIR_POLLS_MAX = 400 };

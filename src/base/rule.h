@@ -173,6 +173,7 @@
     X(DEVICE_CLOCK, "device-clock")             /* it cannot use up the logical clock */           \
     X(GUEST_RECOVER, "guest-recover") /* a guest writes its notes again after a restore */         \
     X(GUEST_RECOVER_OBSOLETE, "guest-recover-obsolete") /* and repeats its deletions */            \
+    X(HOLD_DOUBTS, "hold-doubts")       /* a repair restores no value that may be deleted */       \
     X(SECOND_COPY, "second-copy")       /* a member acknowledges a write that two members have */  \
     X(FINAL_BASE, "final-base")         /* only a write that has seen a final value replaces it */ \
     X(FINAL_QUORUM, "final-quorum")     /* a majority stores a decision before it spreads */       \

@@ -3,6 +3,7 @@
 #include "core/fitness/health.h"
 #include "core/gossip/upkeep.h"
 #include "core/space/space_damage.h"
+#include "core/space/space_doubts.h"
 #include "core/strong/strong.h"
 
 #include <stdio.h>
@@ -217,6 +218,20 @@ static struct problem describe_loss(const struct replica *replica, struct slice 
     return problem;
 }
 
+static struct problem describe_doubts(const struct replica *replica)
+{
+    struct problem problem = {.keyspace = replica->primary.keyspace->name,
+                              .nodes = node_bit(replica->primary.self)};
+    const char *separator = replica_is_keyspace(replica) ? "" : "/";
+    snprintf(problem.text, sizeof problem.text,
+             "keyspace '%s%s%s' is damaged, and an outdated peer has values that were either lost "
+             "or deleted: connect a current peer, or choose them with `brusio keyspaces resume "
+             "%s%s%s` on node %u",
+             problem.keyspace, separator, replica->channel, problem.keyspace, separator,
+             replica->channel, (unsigned)replica->primary.self);
+    return problem;
+}
+
 void problem_list_lost_keys(const struct host *host, problem_visit *visit, void *context)
 {
     const struct gossip *gossip = host_gossip(host);
@@ -224,6 +239,11 @@ void problem_list_lost_keys(const struct host *host, problem_visit *visit, void 
         return;
     for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
         const struct replica *replica = LIST_ITEM(at, struct replica, link);
+        if (replica->primary.self != NODE_NONE && space_doubts_are_open(&replica->space)) {
+            const struct problem problem = describe_doubts(replica);
+            if (!visit(context, &problem))
+                return;
+        }
         if (!upkeep_has_loss(replica))
             continue;
         struct cursor keys = cursor_of(space_damage_keys(&replica->space));

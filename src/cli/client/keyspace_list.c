@@ -360,6 +360,18 @@ enum err keyspace_discard_lost(struct client *client, const char *name, struct e
     return e;
 }
 
+enum err keyspace_doubts(struct client *client, const char *name, json_t *resolution,
+                         json_t **answer, struct errmsg *detail)
+{
+    struct buf path;
+    enum err e = make_path(&path, "/v1/keyspaces/", name, "/doubts", detail);
+    if (e == ERR_OK)
+        e = client_ask_json(client, resolution != NULL ? METHOD_POST : METHOD_GET,
+                            (const char *)path.bytes, resolution, answer, detail);
+    buf_release(&path);
+    return e;
+}
+
 enum err keyspace_hand_over(struct client *client, const char *name, uint64_t node, json_t **answer,
                             struct errmsg *detail)
 {

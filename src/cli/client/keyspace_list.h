@@ -146,5 +146,8 @@ WARN_UNUSED enum err keyspace_lost_decisions(struct client *client, const char *
 // Rejects the writes that the devices list as their own.
 WARN_UNUSED enum err keyspace_discard_lost(struct client *client, const char *name,
                                            struct errmsg *detail);
+// Lists the values that are in doubt after damage, or sends `resolution` unless it is NULL.
+WARN_UNUSED enum err keyspace_doubts(struct client *client, const char *name, json_t *resolution,
+                                     json_t **answer, struct errmsg *detail);
 
 #endif

@@ -1,7 +1,9 @@
-// `brusio keyspaces resume`, which first restores the decisions that only devices have.
+// `brusio keyspaces resume`, which first restores the decisions that only devices have, and the
+// values in doubt that the operator chooses.
 #include "cli/client/device_list.h"
 #include "cli/client/keyspace_list.h"
 #include "cli/commands/keyspace_commands.h"
+#include "cli/commands/resume_doubts.h"
 #include "json/members.h"
 
 #include <inttypes.h>
@@ -100,19 +102,20 @@ static void warn_if_behind(const json_t *lost, const json_t *devices)
     }
 }
 
-static enum err show_lost(struct session *session, json_t **lost, struct errmsg *detail)
+static enum err show_lost(struct session *session, bool has_doubts, json_t **lost,
+                          struct errmsg *detail)
 {
-    bool is_dry_run = options_have(&session->options, OPTION_DRY_RUN);
+    bool is_only_preview = options_have(&session->options, OPTION_DRY_RUN) && !has_doubts;
     json_t *devices = NULL;
     enum err e = keyspace_lost_decisions(&session->client, session->words[0], NULL, lost, detail);
     // Resuming reports a wrong keyspace itself.
     if (e != ERR_OK)
-        return !is_dry_run && (e == ERR_NOT_FOUND || e == ERR_INVALID) ? ERR_OK : e;
+        return !is_only_preview && (e == ERR_NOT_FOUND || e == ERR_INVALID) ? ERR_OK : e;
     if (json_is_true(json_object_get(*lost, "paused")) ||
         json_is_true(json_object_get(*lost, "damaged")))
         e = device_list_fetch(&session->client, session->words[0], &devices, detail);
     if (!session->output.json &&
-        (is_dry_run || json_array_size(json_object_get(*lost, "devices")) > 0))
+        (is_only_preview || json_array_size(json_object_get(*lost, "devices")) > 0))
         print_keys(session, *lost, devices);
     for (size_t i = 0; i < json_array_size(devices); i++)
         warn_if_missing(*lost, devices, json_array_get(devices, i));
@@ -154,11 +157,24 @@ static enum err resume(struct session *session, const json_t *lost, struct errms
     return e;
 }
 
-static void print_resume_result(const struct session *session, json_t *lost)
+// The next audit ends the damage of a node whose doubts are resolved, so there may be nothing else
+// to resume.
+static enum err resolve_and_resume(struct session *session, const json_t *lost,
+                                   const json_t *doubts, struct errmsg *detail)
+{
+    enum err e = doubts != NULL ? resume_doubts_resolve(session, detail) : ERR_OK;
+    if (e != ERR_OK)
+        return e;
+    e = resume(session, lost, detail);
+    bool has_nothing_else = e == ERR_ILLEGAL || e == ERR_NOT_FOUND || e == ERR_ROAMING;
+    return doubts != NULL && has_nothing_else ? ERR_OK : e;
+}
+
+static void print_resume_result(const struct session *session, json_t *lost, json_t *doubts)
 {
     struct slice name = slice_of_text(session->words[0]);
     if (session->output.json) {
-        json_t *object = json_pack("{ss,sO*}", "status", "success", "lost", lost);
+        json_t *object = json_pack("{ss,sO*,sO*}", "status", "success", "lost", lost, "doubts", doubts);
         output_json_bytes(object, "name", name);
         output_json(object);
     } else if (!options_have(&session->options, OPTION_DRY_RUN)) {
@@ -168,13 +184,16 @@ static void print_resume_result(const struct session *session, json_t *lost)
     }
 }
 
-static enum exit_code run(struct session *session, json_t **lost)
+static enum exit_code run(struct session *session, json_t **lost, json_t **doubts)
 {
     const struct options *options = &session->options;
     struct errmsg detail = {0};
     device_list_warn(&session->client, session->words[0]);
-    enum err e =
-        options_have(options, OPTION_DISCARD_LOST) ? ERR_OK : show_lost(session, lost, &detail);
+    enum err e = resume_doubts_show(session, doubts, &detail);
+    if (e == ERR_OK && !options_have(options, OPTION_DISCARD_LOST))
+        e = show_lost(session, *doubts != NULL, lost, &detail);
+    if (e == ERR_OK && !options_have(options, OPTION_DRY_RUN))
+        e = resume_doubts_check(session, *doubts, &detail);
     if (e == ERR_OK && !options_have(options, OPTION_DRY_RUN)) {
         if (has_changes(*lost) && !options_have(options, OPTION_YES) && !session_asks(session))
             return session_fail(
@@ -190,18 +209,20 @@ static enum exit_code run(struct session *session, json_t **lost)
                              has_changes(*lost) ? "restore these decisions and " : "",
                              session->words[0]))
             return EXIT_CODE_FAILED;
-        e = resume(session, *lost, &detail);
+        e = resolve_and_resume(session, *lost, *doubts, &detail);
     }
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
-    print_resume_result(session, *lost);
+    print_resume_result(session, *lost, *doubts);
     return session_finish(session);
 }
 
 enum exit_code keyspaces_resume_command(struct session *session)
 {
     json_t *lost = NULL;
-    enum exit_code code = run(session, &lost);
+    json_t *doubts = NULL;
+    enum exit_code code = run(session, &lost, &doubts);
+    json_decref(doubts);
     json_decref(lost);
     return code;
 }

@@ -118,7 +118,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_NO_WAIT] = SPEC_FLAG("no-wait", "return instead of waiting"),
     [OPTION_DRY_RUN] = SPEC_FLAG("dry-run", "report what would be done, and change nothing"),
     [OPTION_DISCARD_LOST] =
-        SPEC_FLAG("discard-lost", "do not restore the decisions that devices list"),
+        SPEC_FLAG("discard-lost", "restore no decisions of devices, and no values\n"
+"in doubt"),
     [OPTION_NAME] = SPEC_TEXT("name", "NAME", "the person's display name"),
     [OPTION_HOST] = SPEC_TEXT("host", "ADDRESS",
                               "also serve friends' browsers and guest peers,\n"

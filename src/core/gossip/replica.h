@@ -95,7 +95,6 @@ struct replica {
     struct replica_idle idle;
     uint64_t next_audit_us;
     bool has_audit_failed; // the next periodic audit waits until a session has succeeded (R13)
-    uint64_t intact_us;    // when the replica was opened, or was last seen undamaged
     uint64_t next_stability_us;
     uint64_t next_sweep_us;   // or, while leaving, of a bit of removing
     uint64_t next_collect_us; // 0 unless space_collect has a backlog

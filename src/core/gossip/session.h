@@ -123,8 +123,9 @@ struct session_audit {
     enum { AUDIT_WAITS, AUDIT_FOLDED, AUDIT_LISTED, AUDIT_JUDGED } stage;
     bool done;              // all is judged
     bool clean;             // nothing that was known here had to be given back, or had to go
-    bool alike;             // nothing was asked for, or had to go, on either side
+    bool alike;             // nothing was asked for on either side, or had to go here
     bool damaged;           // the space was when this began
+    bool has_doubts;        // the peer has versions that were either lost here or deleted (R17)
     struct hash128 horizon; // the space's when this began
     bool awaits;            // what was asked for has not all come
     uint64_t turn;

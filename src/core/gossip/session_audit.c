@@ -318,7 +318,7 @@ static void send_verdict(struct session *session, struct effects *effects,
         return;
     }
     audit->awaits = judgement->want.length > 0;
-    audit->alike &= judgement->want.length + judgement->drop.length == 0;
+    audit->alike &= judgement->want.length == 0;
     buf_clear(&session->scratch);
     buf_append_varint(&session->scratch, audit->turn);
     buf_append_varint(&session->scratch, slots);

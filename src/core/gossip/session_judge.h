@@ -5,7 +5,8 @@
 //   exchange delivers the operation.
 // - If the version is within this peer's garbage collection horizon, and the other peer lacked some
 //   operations in that horizon when it listed its versions, the verdict is "drop". The version was
-//   deleted, and this peer has already collected the tombstone.
+//   deleted, and this peer has already collected the tombstone. A damaged replica cannot be sure
+//   of that, so it fetches the version and sets it aside (doubts.h).
 // - Otherwise the verdict is "want". Either this peer lost the version and fetches it, or the other
 //   peer lost the operation that supersedes it, and this peer sends that operation.
 #ifndef BRUSIO_CORE_GOSSIP_SESSION_JUDGE_H
@@ -22,8 +23,7 @@ struct session_judgement {
     bool others_horizon_known;
     struct buf drop;
     struct buf want;
-    // The verdicts are unreliable: the garbage collection horizon advanced during the session, or
-    // this replica is damaged and the other peer is behind that horizon.
+    // The verdicts are unreliable: the garbage collection horizon advanced during the session.
     bool is_unclear;
 };
 

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/gossip/doubts.h"
 #include "core/gossip/session_send.h"
 #include "core/gossip/session_talk.h"
 #include "core/space/space_damage.h"
@@ -40,6 +41,8 @@ static bool take_operation(struct session *session, struct effects *effects, str
     if (in->failed)
         return false;
     session_send_skip(session, operation.dot, form);
+    if (audit && session->audit.has_doubts && doubts_set_aside(space, effects, &operation, form))
+        return true;
     bool was_known = knowledge_has(&space->known, operation.dot);
     if (was_known && !audit)
         session->in.duplicate_bytes += operation.value.length;
@@ -151,6 +154,8 @@ static enum session_verdict judge_close(const struct session *session,
                    : SESSION_AGAIN;
     if (!audit->done || audit->awaits)
         return SESSION_BROKEN;
+    if (audit->has_doubts)
+        return SESSION_AGAIN;
     return RULE(LIST_AGAIN) && space->watched_live > 0 ? SESSION_AGAIN : SESSION_APPLIED;
 }
 

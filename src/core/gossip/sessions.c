@@ -12,9 +12,6 @@ enum {
     // An unfinished audit (full repair) is retried after the audit interval divided by this number.
     AUDIT_TRIES = 16,
     AGAIN_SOONER = 8,
-    // For this many anti-entropy intervals, a damaged replica waits for a peer that is not behind
-    // its horizon. The wait is limited, because such a peer may not exist.
-    CURRENT_PEER_INTERVALS = 32,
 };
 
 static struct session *session_at(struct list *link)
@@ -170,17 +167,8 @@ static bool is_handed_over(const struct gossip *gossip, const struct session *se
            (is_alike || session->out_verdict == SESSION_APPLIED) && session->space->lost_count == 0;
 }
 
-static void watch_damage(const struct gossip *gossip, struct replica *replica)
-{
-    uint64_t wait_us = CURRENT_PEER_INTERVALS * replica->setting.anti_entropy_ms * 1000;
-    if (!replica->space.damaged || replica->intact_us == 0)
-        replica->intact_us = gossip->now_us;
-    replica->space.awaits_current_peer = gossip->now_us < replica->intact_us + wait_us;
-}
-
 void sessions_tick(struct gossip *gossip, struct effects *effects, struct replica *replica)
 {
-    watch_damage(gossip, replica);
     if (gossip->now_us < replica->next_session_us)
         return;
     if (gossip->world.allowance_bytes <= 0) {

@@ -146,9 +146,6 @@ struct space {
     bool room_low;     // puts from elsewhere are refused; the caller sets it
     uint64_t utc_ms;   // what has expired by then is not read; 0: not known; the caller sets it
     bool damaged;      // the digests were not those of a recount: an audit must mend it
-    // While this is set, a damaged space does not fetch old versions from a peer that is behind its
-    // horizon (rule R17). The caller sets it.
-    bool awaits_current_peer;
     bool forgetting; // space_forget has begun and not ended
     // Told of each key of which other versions are live than before; NULL: nobody is.
     void (*on_change)(void *context, struct space *space, struct slice key);

@@ -2,6 +2,7 @@
 
 #include "core/space/key_list.h"
 #include "core/space/outcome.h"
+#include "core/space/space_doubts.h"
 #include "core/space/space_load.h"
 #include "core/space/space_records.h"
 
@@ -65,6 +66,7 @@ void space_mark_repaired(struct space *space, struct effects *effects)
     if (!space->damaged)
         return;
     remove_list(space, effects);
+    space_doubts_clear(space, effects);
     space->damaged = false;
     space_put_state(space, effects);
 }

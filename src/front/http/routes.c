@@ -1,6 +1,7 @@
 #include "front/http/routes.h"
 
 #include "front/http/admin/last_backup.h"
+#include "front/http/admin/doubts.h"
 #include "front/http/admin/lost_decisions.h"
 #include "front/http/server/handlers.h"
 
@@ -264,6 +265,17 @@ static const struct route own[] = {
                   [METHOD_HEAD] = handle_lost_decisions,
                   [METHOD_POST] = handle_lost_decisions_apply,
                   [METHOD_DELETE] = handle_lost_decisions_discard}},
+    {.path = "/v1/keyspaces/",
+     .suffix = "/doubts",
+     .reader = ROLE_ADMIN,
+     .changer = ROLE_ADMIN,
+     .tells_all = true,
+     .untagged = true,
+     .body = BODY_FIELDS,
+     .allow = "GET, HEAD, POST",
+     .handlers = {[METHOD_GET] = handle_doubts,
+                  [METHOD_HEAD] = handle_doubts,
+                  [METHOD_POST] = handle_doubts_resolve}},
     {.path = "/v1/keyspaces/",
      .suffix = "/handover",
      .changer = ROLE_ADMIN,

@@ -399,7 +399,7 @@ static const struct command keyspaces[] = {
      .connects = true,
      .run = keyspaces_regroup_command},
     {.name = "keyspaces resume",
-     .operands = "NAME",
+     .operands = "NAME [KEY...]",
      .summary = "restart first-wins decisions, or accept lost keys",
      .detail = "A first-wins keyspace decides nothing after a restore, or after most voters were\n"
                "lost, because a roaming peer may hold the only copy of a decision. Synchronize\n"
@@ -407,13 +407,16 @@ static const struct command keyspaces[] = {
                "Invited devices upload lists of the decisions that a restore has lost. This\n"
                "command shows them, and restores them if you confirm it or pass --yes.\n"
                "On a single node, devices offer their copies of damaged first-wins keys in the\n"
-               "same way. The command gives up all other damaged keys that `verify` lists.",
+               "same way. An outdated roaming peer can have values that a damaged node has either\n"
+               "lost or deleted. The command shows these values in doubt, and restores only those\n"
+               "of the KEYs or of --prefix. It gives up all other damaged keys.",
      .examples = "brusio keyspaces resume seats --dry-run\n"
-                 "brusio keyspaces resume seats",
+                 "brusio keyspaces resume seats\n"
+                 "brusio keyspaces resume notes shopping",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_DRY_RUN) |
-                OPTION_BIT(OPTION_DISCARD_LOST),
+                OPTION_BIT(OPTION_DISCARD_LOST) | OPTION_BIT(OPTION_PREFIX),
      .words_min = 1,
-     .words_max = 1,
+     .words_max = OPTION_WORDS_MAX - 1,
      .connects = true,
      .run = keyspaces_resume_command},
     {.name = "keyspaces handover",

@@ -1,6 +1,8 @@
 // Sessions that compare everything: with peers that were away, and with stores that have lost, or
 // show again, what they had.
 
+#include "broken_rule.h"
+#include "core/gossip/doubts.h"
 #include "session_damage.h"
 #include "session_oracle.h"
 #include "testing.h"
@@ -317,7 +319,6 @@ TEST(test_session__of_a_damaged_space_waits_for_a_current_peer)
     sync_all(bench);
     session_damage_lose_key(bench, A, "other");
     session_damage_find(bench, A);
-    session_bench_space(bench, A)->awaits_current_peer = true;
     session_bench_exchange(bench, A, B, false);
     session_bench_exchange(bench, B, A, false);
     assert_string_not_equal(bench_read(bench->spaces, A, "k"), "v");
@@ -326,6 +327,68 @@ TEST(test_session__of_a_damaged_space_waits_for_a_current_peer)
     assert_false(session_bench_space(bench, A)->damaged);
     assert_string_equal(bench_read(bench->spaces, A, "other"), "v");
     session_bench_exchange(bench, B, A, false);
+    assert_string_not_equal(bench_read(bench->spaces, B, "k"), "v");
+    assert_true(bench_equal(bench->spaces, A, B));
+    session_bench_free(bench);
+}
+
+// B is outdated. It has "k", which A has deleted, and "other", which A has lost.
+static struct session_bench *bench_with_doubts(void)
+{
+    struct session_bench *bench = session_bench_new(2, NULL);
+    bench_put(bench->spaces, A, "k", "v");
+    bench_put(bench->spaces, A, "other", "v");
+    session_bench_exchange(bench, A, B, false);
+    bench_delete(bench->spaces, A, "k");
+    session_bench_age(bench, A, 0);
+    sync_all(bench);
+    session_damage_lose_key(bench, A, "other");
+    session_damage_find(bench, A);
+    for (unsigned i = 0; i < 2; i++) {
+        session_bench_exchange(bench, A, B, false);
+        session_bench_exchange(bench, B, A, false);
+    }
+    return bench;
+}
+
+static bool deleted_value_returns(void)
+{
+    struct session_bench *bench = bench_with_doubts();
+    bool has_returned = strcmp(bench_read(bench->spaces, A, "k"), "v") == 0;
+    session_bench_free(bench);
+    return has_returned;
+}
+
+TEST(test_session__with_an_outdated_peer_restores_no_deleted_value)
+{
+    assert_false(deleted_value_returns());
+    (void)broken_rule_goes_wrong(RULE_HOLD_DOUBTS, deleted_value_returns);
+}
+
+static bool note_doubt_id(void *context, struct doubt_id id, const struct operation *put)
+{
+    struct doubt_id *ids = context;
+    ids[slice_equal(put->key, slice_of_text("other"))] = id;
+    return true;
+}
+
+TEST(test_session__repairs_a_space_whose_doubts_are_resolved)
+{
+    struct session_bench *bench = bench_with_doubts();
+    struct space *space = session_bench_space(bench, A);
+    struct effects *effects = bench_effects(bench->spaces, A);
+    struct doubt_id ids[2] = {0};
+    assert_true(space->damaged);
+    assert_int_equal(space_doubts_walk(space, note_doubt_id, ids), ERR_OK);
+    assert_true(space_doubts_discard(space, effects, ids[0]));
+    assert_int_equal(doubts_restore(space, effects, ids[0]), ERR_NOT_FOUND);
+    assert_int_equal(doubts_restore(space, effects, ids[1]), ERR_OK);
+    session_bench_step(bench, A);
+    for (unsigned i = 0; i < 2; i++)
+        session_bench_exchange(bench, A, B, false);
+    assert_false(space->damaged);
+    assert_int_equal(space_doubts_find(space, ids[0]), DOUBT_UNSEEN);
+    assert_string_equal(bench_read(bench->spaces, B, "other"), "v");
     assert_string_not_equal(bench_read(bench->spaces, B, "k"), "v");
     assert_true(bench_equal(bench->spaces, A, B));
     session_bench_free(bench);
