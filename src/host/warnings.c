@@ -54,6 +54,10 @@ bool warning_of_restore(const struct node_status *status, const struct cluster_m
         snprintf(out, WARNING_BYTES_MAX,
                  "peers and guests cannot connect until the restore has finished; if `brusio "
                  "restore` was interrupted, run it again with --replace");
+    else if (map->has_unreadable_successor)
+        snprintf(out, WARNING_BYTES_MAX,
+                 "this peer refuses named tokens and learns of no new keyspace or member, because "
+                 "the cluster runs a newer release: upgrade this peer");
     else if (stranding == NULL || !stranding->is_stranded)
         return false;
     else if (stranding->keyspace[0] == '\0')

@@ -154,6 +154,9 @@ struct cluster_map {
     uint8_t permit_count;
     struct permit permits[PERMITS_MAX]; // in the order in which they were made
     struct sign_out_table sign_outs;
+    // A roaming peer has received a map of a newer release, which may have revoked any permit. This
+    // is never encoded.
+    bool has_unreadable_successor;
 };
 
 // An empty map owns nothing. cluster_map_release leaves it empty.

@@ -147,14 +147,15 @@ static void examine(struct succession *succession, struct effects *effects,
 bool succession_on_map(struct succession *succession, struct effects *effects, uint64_t peer,
                        struct slice bytes)
 {
-    const struct agreement *agreement = succession->membership->agreement;
+    struct agreement *agreement = succession->membership->agreement;
     const struct cluster_map *own = &agreement->map;
     bool roams = succession->membership->roams;
     if (roams ? own->epoch == 0 : cluster_map_node_of_store(own, peer) != NULL)
         return true;
     struct cluster_map *next = memory_zeroed(1, sizeof *next);
-    bool is_foreign =
-        cluster_map_decode(bytes, next) == ERR_OK && !cluster_id_equal(next->cluster, own->cluster);
+    enum err error = cluster_map_decode(bytes, next);
+    bool is_foreign = error == ERR_OK && !cluster_id_equal(next->cluster, own->cluster);
+    agreement->map.has_unreadable_successor |= roams && error == ERR_VERSION;
     bool is_relevant = roams || !is_foreign || cluster_map_node_of_store(next, peer) != NULL ||
                        cluster_map_node_of_store(next, agreement->identity.store_id) != NULL;
     if (roams && is_foreign)

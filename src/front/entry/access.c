@@ -18,6 +18,14 @@ struct access access_of_permit(const struct cluster_map *map, const struct permi
     return (struct access){.permit = *permit, .epoch = map->epoch};
 }
 
+enum err access_grant(const struct cluster_map *map, const struct permit *permit, struct access *out)
+{
+    if (map->has_unreadable_successor)
+        return ERR_VERSION;
+    *out = access_of_permit(map, permit);
+    return ERR_OK;
+}
+
 // Compares SHA-256 hashes in constant time, so that timing does not reveal a token's prefix.
 static bool is_same_sum(const struct sha256 *a, const struct sha256 *b)
 {
@@ -49,8 +57,7 @@ enum err access_find(struct slice given, struct slice root, const struct cluster
     const struct permit *permit = find_permit(map, given);
     if (permit == NULL)
         return ERR_DENIED;
-    *out = access_of_permit(map, permit);
-    return ERR_OK;
+    return access_grant(map, permit, out);
 }
 
 enum err access_find_user(struct slice name, struct slice password, const struct cluster_map *map,
@@ -65,10 +72,7 @@ enum err access_find_user(struct slice name, struct slice password, const struct
     bool matches = permit->accepts_any_password || is_same_sum(&sum, &permit->sum);
     for (unsigned i = 0; i < permit->more_sum_count; i++)
         matches |= is_same_sum(&sum, &permit->more_sums[i]);
-    if (!matches)
-        return ERR_DENIED;
-    *out = access_of_permit(map, permit);
-    return ERR_OK;
+    return matches ? access_grant(map, permit, out) : ERR_DENIED;
 }
 
 bool access_is_root(const struct access *access)
@@ -78,7 +82,11 @@ bool access_is_root(const struct access *access)
 
 bool access_is_valid(struct access *access, const struct cluster_map *map)
 {
-    if (access->permit.name[0] == '\0' || map == NULL || map->epoch == access->epoch)
+    if (access->permit.name[0] == '\0' || map == NULL)
+        return true;
+    if (map->has_unreadable_successor)
+        return false;
+    if (map->epoch == access->epoch)
         return true;
     const struct permit *permit = cluster_map_permit_named(map, slice_of_text(access->permit.name));
     if (permit == NULL || !permit_is_same(permit, &access->permit))

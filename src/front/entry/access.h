@@ -35,6 +35,9 @@ struct access access_of_anonymous(void);
 
 // Returns the permissions of a named token that is in `map`.
 struct access access_of_permit(const struct cluster_map *map, const struct permit *permit);
+// Like access_of_permit, but returns ERR_VERSION on a node that can no longer learn of revocations.
+WARN_UNUSED enum err access_grant(const struct cluster_map *map, const struct permit *permit,
+                                  struct access *out);
 
 // Authenticates the token `given`. `root` is the root token, and `map` is NULL until the node has a
 // cluster map. Returns ERR_DENIED for an unknown token, and ERR_UNAVAILABLE if `map` is NULL and

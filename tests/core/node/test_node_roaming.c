@@ -1,8 +1,12 @@
 // Roaming peers: how they learn of the map, and find each other while the members are away.
 
+#include "base/check.h"
+#include "core/node/node_state.h"
 #include "core/node/remembered.h"
 #include "node_bench.h"
 #include "testing.h"
+
+#include <stdlib.h>
 
 enum { MEMBER = 1, NOBODY = 5, FLOOD = 1000 };
 
@@ -407,5 +411,34 @@ TEST(test_node_roaming__the_time_of_a_request_is_not_taken_for_the_nodes_clock)
         .kind = REQUEST_READ, .key = slice_of_text("k"), .now_ms = own_ms + 7200000};
     node_bench_ask(bench, MEMBER, &get);
     assert_int_equal(clocks_own_ms(clocks, bench->now_us), own_ms);
+    node_bench_free(bench);
+}
+
+static void send_map_of_level(struct node_bench *bench, unsigned number, uint32_t level)
+{
+    struct node *node = bench->nodes[number].node;
+    struct cluster_map *map = memory_zeroed(1, sizeof *map);
+    struct effects effects;
+    struct buf bytes;
+    cluster_map_copy(map, node_map(node));
+    map->level = level;
+    effects_init(&effects);
+    buf_init(&bytes, CLUSTER_MAP_BYTES_MAX);
+    cluster_map_encode(&bytes, map);
+    (void)succession_on_map(&node->succession, &effects, map->nodes[0].store_id, buf_slice(&bytes));
+    buf_release(&bytes);
+    effects_release(&effects);
+    cluster_map_release(map);
+    free(map);
+}
+
+TEST(test_node_roaming__a_peer_notices_a_map_that_it_cannot_read)
+{
+    struct node_bench *bench = bench_of_three();
+    send_map_of_level(bench, 2, LEVEL_KNOWN + 1);
+    send_map_of_level(bench, 3, LEVEL_KNOWN);
+    expect_exchange(bench, 2, 3, "key");
+    assert_true(node_map(bench->nodes[2].node)->has_unreadable_successor);
+    assert_false(node_map(bench->nodes[3].node)->has_unreadable_successor);
     node_bench_free(bench);
 }

@@ -49,6 +49,20 @@ TEST(test_access__is_found_by_the_token)
     free(map);
 }
 
+TEST(test_access__of_a_named_token_ends_when_revocations_cannot_be_read)
+{
+    struct cluster_map *map = memory_new(sizeof *map);
+    struct access named, root;
+    begin(map);
+    assert_int_equal(find(map, "brusio_2", &named), ERR_OK);
+    map->has_unreadable_successor = true;
+    assert_false(access_is_valid(&named, map));
+    assert_int_equal(find(map, "brusio_2", &named), ERR_VERSION);
+    assert_int_equal(find(map, "sesame", &root), ERR_OK);
+    assert_true(access_is_valid(&root, map));
+    free(map);
+}
+
 TEST(test_access__ends_with_its_permit)
 {
     struct cluster_map *map = memory_new(sizeof *map);

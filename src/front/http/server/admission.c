@@ -50,6 +50,10 @@ static bool authenticate(struct exchange *exchange)
                       "X-Brusio-Page: 1, which only this cluster's web page can send");
     else if (error == ERR_BUSY)
         login_fail_throttled(exchange);
+    else if (error == ERR_VERSION || session == ERR_VERSION)
+        exchange_fail(exchange, 403, "forbidden",
+                      "this peer refuses named tokens, because the cluster runs a newer release "
+                      "whose revocations it cannot read: upgrade it, or use the root token");
     else if (error == ERR_UNAVAILABLE || session == ERR_UNAVAILABLE)
         exchange_fail(exchange, 503, "unavailable", "this node is starting: retry in a moment");
     else

@@ -150,8 +150,7 @@ enum err personal_find_handle(const struct front *front, struct slice handle, st
     const struct permit *permit = cluster_map_permit_named(map, handle);
     if (permit == NULL || permit->has_password)
         return ERR_DENIED;
-    *out = access_of_permit(map, permit);
-    return ERR_OK;
+    return access_grant(map, permit, out);
 }
 
 enum err personal_load(struct exchange *exchange)
