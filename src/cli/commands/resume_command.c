@@ -174,7 +174,8 @@ static void print_resume_result(const struct session *session, json_t *lost, jso
 {
     struct slice name = slice_of_text(session->words[0]);
     if (session->output.json) {
-        json_t *object = json_pack("{ss,sO*,sO*}", "status", "success", "lost", lost, "doubts", doubts);
+        json_t *object =
+            json_pack("{ss,sO*,sO*}", "status", "success", "lost", lost, "doubts", doubts);
         output_json_bytes(object, "name", name);
         output_json(object);
     } else if (!options_have(&session->options, OPTION_DRY_RUN)) {

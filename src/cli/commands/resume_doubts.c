@@ -109,8 +109,9 @@ static json_t *resolution_of(const struct session *session, const json_t *values
     json_t *body = json_pack("{s[],s[]}", "restore", "discard");
     for (size_t i = 0; i < json_array_size(values); i++) {
         const json_t *doubt = json_array_get(values, i);
-        json_array_append(json_object_get(body, is_selected(session, doubt) ? "restore" : "discard"),
-                          json_object_get(doubt, "id"));
+        json_array_append(
+            json_object_get(body, is_selected(session, doubt) ? "restore" : "discard"),
+            json_object_get(doubt, "id"));
     }
     return body;
 }

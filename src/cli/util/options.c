@@ -119,7 +119,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_DRY_RUN] = SPEC_FLAG("dry-run", "report what would be done, and change nothing"),
     [OPTION_DISCARD_LOST] =
         SPEC_FLAG("discard-lost", "restore no decisions of devices, and no values\n"
-"in doubt"),
+                                  "in doubt"),
     [OPTION_NAME] = SPEC_TEXT("name", "NAME", "the person's display name"),
     [OPTION_HOST] = SPEC_TEXT("host", "ADDRESS",
                               "also serve friends' browsers and guest peers,\n"

@@ -18,8 +18,8 @@ static bool is_accounted_for(struct space *space, const struct operation *put)
 bool doubts_set_aside(struct space *space, struct effects *effects,
                       const struct operation *operation, enum operation_form form)
 {
-    if (form != OPERATION_PUT ||
-        !knowledge_has(&space->horizon, operation->dot) || is_accounted_for(space, operation))
+    if (form != OPERATION_PUT || !knowledge_has(&space->horizon, operation->dot) ||
+        is_accounted_for(space, operation))
         return false;
     // A later audit delivers the version again, or finds it deleted.
     if (!space->damaged || space->room_low || overlay_bytes(space->store) > OVERLAY_BYTES_MAX / 2)

@@ -146,7 +146,7 @@ struct space {
     bool room_low;     // puts from elsewhere are refused; the caller sets it
     uint64_t utc_ms;   // what has expired by then is not read; 0: not known; the caller sets it
     bool damaged;      // the digests were not those of a recount: an audit must mend it
-    bool forgetting; // space_forget has begun and not ended
+    bool forgetting;   // space_forget has begun and not ended
     // Told of each key of which other versions are live than before; NULL: nobody is.
     void (*on_change)(void *context, struct space *space, struct slice key);
     void *change_context;

@@ -18,7 +18,8 @@ struct access access_of_permit(const struct cluster_map *map, const struct permi
     return (struct access){.permit = *permit, .epoch = map->epoch};
 }
 
-enum err access_grant(const struct cluster_map *map, const struct permit *permit, struct access *out)
+enum err access_grant(const struct cluster_map *map, const struct permit *permit,
+                      struct access *out)
 {
     if (map->has_unreadable_successor)
         return ERR_VERSION;

@@ -91,7 +91,8 @@ static bool read_doubt_id(const json_t *ids, size_t index, struct doubt_id *out)
 static bool are_doubt_ids(const json_t *ids)
 {
     struct doubt_id id;
-    bool is_valid = ids == NULL || (json_is_array(ids) && json_array_size(ids) <= DOUBTS_PER_REQUEST);
+    bool is_valid =
+        ids == NULL || (json_is_array(ids) && json_array_size(ids) <= DOUBTS_PER_REQUEST);
     for (size_t i = 0; is_valid && i < json_array_size(ids); i++)
         is_valid = read_doubt_id(ids, i, &id);
     return is_valid;
@@ -123,7 +124,8 @@ static void answer_resolution(struct exchange *exchange, struct resolution *reso
         exchange_fail_reply(exchange, &(struct reply){.error = resolution->error});
         return;
     }
-    log_line(LOG_INFO, "values in doubt in keyspace \"%s\": %zu restored and %zu discarded by \"%s\"",
+    log_line(LOG_INFO,
+             "values in doubt in keyspace \"%s\": %zu restored and %zu discarded by \"%s\"",
              exchange->keyspace_path, json_array_size(resolution->restored),
              json_array_size(resolution->discarded), access_name(&exchange->access));
     exchange_answer(exchange, 200, exchange_success());
