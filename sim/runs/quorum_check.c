@@ -6,7 +6,6 @@
 #include "sim/cluster/environment.h"
 #include "sim/cluster/lag_check.h"
 #include "sim/faults/fault_parts.h"
-#include "sim/runs/replica_checks.h"
 
 enum {
     QUORUM_STEP_US = 250 * 1000,
@@ -162,9 +161,7 @@ static void await_progress(struct quorum_check *check)
     struct cluster_sim *cluster = check->cluster;
     uint64_t first_epoch = cluster->newest.epoch;
     unsigned quiet_steps = 0;
-    unsigned steps_max = STEPS_MAX;
-    uint64_t fewest_awaited = UINT64_MAX;
-    for (unsigned step = 0; step < steps_max && quiet_steps < QUIET_STEPS; step++) {
+    for (unsigned step = 0; step < STEPS_MAX && quiet_steps < QUIET_STEPS; step++) {
         uint64_t epoch = cluster->newest.epoch;
         if (cluster->violation != NULL || !must_progress(check))
             return;
@@ -175,8 +172,6 @@ static void await_progress(struct quorum_check *check)
         quiet_steps += check->waiting == 0;
         if (check->error != ERR_OK || epoch != cluster->newest.epoch)
             quiet_steps = 0;
-        if (replica_checks_has_promoted(cluster, &fewest_awaited))
-            steps_max++;
     }
     if (quiet_steps == QUIET_STEPS)
         coverage_met(&cluster->coverage, COVERAGE_QUORUM_SERVES);

@@ -20,8 +20,4 @@ struct replica_totals replica_checks_totals(const struct cluster_sim *cluster);
 // Scrubs the stores of all members that are up, and returns when that and the repairs have ended.
 void replica_checks_scrub(struct cluster_sim *cluster);
 
-// Returns whether the live nodes lack fewer copies of slots than `*fewest_awaited`, and lowers
-// that. Only a catch-up that advances makes this true, and only a bounded number of times.
-bool replica_checks_has_promoted(const struct cluster_sim *cluster, uint64_t *fewest_awaited);
-
 #endif

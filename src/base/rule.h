@@ -77,6 +77,7 @@
     X(BLAME_REPORTER, "blame-reporter") /* a primary that reaches no majority is replaced */       \
     X(AUTO_MINIMUM, "auto-minimum")     /* by default, no write is acknowledged on one copy */     \
     X(URGENT_REPAIR, "urgent-repair")   /* a shard below its minimum is repaired at once */        \
+    X(DEFER_PROMOTIONS, "defer-promotions") /* one map promotes a learner in many shards */        \
     X(READY_IN_SYNC, "ready-in-sync")   /* a member that leaves an in-sync set is not ready */     \
     X(EQUAL_COPIES, "equal-copies")     /* only suspects with equal digests stay in sync */        \
     X(SET_ASIDE, "set-aside")           /* a shard without replicas blocks no other shard */       \

@@ -14,7 +14,9 @@ enum {
     GROWTH_SHARE = 8,
     // A full replica frees a little space by leaving, which must not let it rejoin.
     REJOIN_BYTES_MIN = 1 << 20,
-    AMPLE_BYTES_MIN = 32 << 20
+    AMPLE_BYTES_MIN = 32 << 20,
+    // With this much space beyond its copies, a learner asks no more often than a waiting node.
+    SLACK_BYTES_MIN = 512 << 20
 };
 
 // Bounds what a peer reports, so that sums cannot overflow.
@@ -91,8 +93,11 @@ static struct copy_sizes measure(const struct storage *storage, node_id learner,
         struct slot_set stand_in = {0};
         bool has_slots = false;
         for (unsigned j = 0; j < keyspace->set_count; j++)
-            has_slots |= is_lacked_by(&keyspace->sets[j], learner);
-        for (unsigned slot = 0; has_slots && slot < SLOTS; slot++) {
+            has_slots |= is_lacked_by(&keyspace->sets[j], learner) &&
+                         node_set_has(primaries, keyspace->sets[j].primary);
+        if (!has_slots)
+            continue;
+        for (unsigned slot = 0; slot < SLOTS; slot++) {
             const struct replica_set *set = map_keyspace_slot(keyspace, (uint16_t)slot);
             if (is_lacked_by(set, learner) && node_set_has(primaries, set->primary))
                 slot_set_add(node_set_has(set->stand_ins, learner) ? &stand_in : &home, slot);
@@ -148,15 +153,21 @@ static uint64_t home_shortage(const struct copy_space *space, const struct stora
     return excess(with_margin(space, growth), spare);
 }
 
-static struct space_report find_shortage(const struct copy_space *space,
-                                         const struct storage *storage)
+static struct copy_sizes wanted_sizes(const struct copy_space *space)
 {
-    struct copy_sizes stored = measure(storage, storage->local->self, space->primaries);
     struct copy_sizes wanted = {0};
     for (node_id id = 1; id <= NODES_MAX; id++) {
         wanted.home_bytes += space->sizes[id].home_bytes;
         wanted.stand_in_bytes += space->sizes[id].stand_in_bytes;
     }
+    return wanted;
+}
+
+static struct space_report find_shortage(const struct copy_space *space,
+                                         const struct storage *storage)
+{
+    struct copy_sizes stored = measure(storage, storage->local->self, space->primaries);
+    struct copy_sizes wanted = wanted_sizes(space);
     uint64_t home_bytes = home_shortage(space, storage, wanted.home_bytes, stored.home_bytes);
     if (!space->lacks_stand_in)
         return (struct space_report){home_bytes, home_bytes};
@@ -210,6 +221,15 @@ bool copy_space_permits_promotion(const struct copy_space *space, const struct s
 
 // --- messages
 
+// Each round of answers costs all nodes time for every keyspace, so the rounds are frequent only if
+// the space could run out between them.
+static bool has_slack(const struct copy_space *space, const struct storage *storage)
+{
+    struct copy_sizes wanted = wanted_sizes(space);
+    return store_spare(storage->data) >=
+           2 * (wanted.home_bytes + wanted.stand_in_bytes) + SLACK_BYTES_MIN;
+}
+
 void copy_space_continue(struct copy_space *space, const struct storage *storage,
                          struct effects *effects)
 {
@@ -226,8 +246,10 @@ void copy_space_continue(struct copy_space *space, const struct storage *storage
                            unanswered != 0 ? unanswered : space->primaries,
                            &(struct message){.kind = MESSAGE_COPY_SIZE_WANT});
         uint64_t interval_us = WAITING_US;
-        if (is_learner)
-            interval_us = unanswered != 0 ? UNANSWERED_US : COPYING_US;
+        if (is_learner && unanswered != 0)
+            interval_us = UNANSWERED_US;
+        else if (is_learner && !has_slack(space, storage))
+            interval_us = COPYING_US;
         space->ask_us = effects->now_us + interval_us;
     }
     effects_wake(effects, space->ask_us);

@@ -43,6 +43,7 @@ struct learner {
     uint64_t resume_us;
     uint64_t token;
     uint64_t first_rank; // the search for the next shard begins here (shard_rank)
+    unsigned finished_keyspaces; // this many at the start of the current map need no catch-up
 };
 
 struct learner *learner_new(struct catch_up *catch_up)
@@ -171,9 +172,13 @@ static const struct replica_set *select_shard(struct learner *learner)
     const struct catch_up *catch_up = learner->catch_up;
     const struct cluster_map *map = &catch_up->local->agreement->map;
     const struct replica_set *set = NULL;
-    for (unsigned i = 0; catch_up->promotions.is_learner && set == NULL && i < map->keyspace_count;
+    for (unsigned i = learner->finished_keyspaces; catch_up->promotions.is_learner && set == NULL && i < map->keyspace_count;
          i++) {
         const struct map_keyspace *keyspace = &map->keyspaces[i];
+        if (!promotion_is_awaited(catch_up, keyspace))
+            continue;
+        if (learner->first_rank == 0)
+            learner->finished_keyspaces = i;
         learner->peer.keyspace = keyspace->keyspace.id;
         slot_set_fill(&learner->slots);
         for (unsigned slot = 0; learner->first_rank != 0 && slot < SLOTS; slot++)
@@ -236,6 +241,7 @@ static void begin_next_shard(struct learner *learner, struct effects *effects)
 void learner_on_map(struct learner *learner, struct effects *effects)
 {
     struct sync_peer *peer = &learner->peer;
+    learner->finished_keyspaces = 0;
     unsigned slot_count = slot_set_count(&peer->slots);
     const struct replica_set *set = learner->phase != IDLE ? narrow_slots(learner) : NULL;
     slot_set_intersect(&learner->remaining, &learner->slots);
@@ -415,9 +421,10 @@ void learner_continue(struct learner *learner, struct effects *effects)
         sync_peer_ask_check(peer, effects, learner->salvage == FETCH_EXACT);
     } else if (learner->phase == PERSISTING &&
                learner->catch_up->storage->durable_token >= learner->token) {
-        promotion_on_synced(learner->catch_up, peer->keyspace, &learner->slots, peer->join_epoch);
+        promotion_on_synced(learner->catch_up, effects->now_us, peer->keyspace, &learner->slots, peer->join_epoch);
         begin_slots(learner, effects);
     }
+    promotion_continue(learner->catch_up, effects, learner->phase == IDLE);
 }
 
 void learner_on_message(struct learner *learner, struct effects *effects, node_id from,
