@@ -47,7 +47,7 @@ void copy_space_on_map(struct copy_space *space, const struct storage *storage)
 {
     const struct cluster_map *map = &storage->local->agreement->map;
     node_id self = storage->local->self;
-    *space = (struct copy_space){.was_full = space->was_full,
+    *space = (struct copy_space){.retry_us = UNANSWERED_US / 2, .was_full = space->was_full,
                                  .shortage = space->shortage,
                                  .home_hold = space->home_hold,
                                  .total_hold = space->total_hold};
@@ -246,8 +246,9 @@ void copy_space_continue(struct copy_space *space, const struct storage *storage
                            unanswered != 0 ? unanswered : space->primaries,
                            &(struct message){.kind = MESSAGE_COPY_SIZE_WANT});
         uint64_t interval_us = WAITING_US;
+        // A busy primary would fall further behind with each request that is repeated too soon.
         if (is_learner && unanswered != 0)
-            interval_us = UNANSWERED_US;
+            interval_us = space->retry_us = least(2 * space->retry_us, WAITING_US);
         else if (is_learner && !has_slack(space, storage))
             interval_us = COPYING_US;
         space->ask_us = effects->now_us + interval_us;
