@@ -142,7 +142,8 @@ static void send_member_writes(struct workload *workload, unsigned index, struct
         client_connection_arrive_now(member->client.connection);
 }
 
-// A member that hangs up after more than a lease cancels the request of the whole group (rule 37).
+// A member that hangs up after more than a lease withdraws the request of the whole group (rule
+// 37).
 static void time_out_member(struct workload *workload, unsigned number)
 {
     struct groups *groups = workload->state;

@@ -70,6 +70,7 @@
     X(DIRECT_LEASE, "direct-lease")         /* a direct read needs a lease */                      \
     X(DIRECT_COMMITTED, "direct-committed") /* and sees only committed records */                  \
     X(GROUP_RESULTS, "group-results")       /* each member of a group gets its own results */      \
+    X(GROUP_OUTCOME, "group-outcome")       /* a hang-up leaves the other members their replies */ \
     X(READ_SNAPSHOT, "read-snapshot")       /* a suspended read continues on a snapshot */         \
     X(YIELD_BALLOT, "yield-ballot")         /* a voter lets another proposer finish its ballot */  \
     X(SYNC_FIRST_MAP, "sync-first-map") /* a new cluster serves once its first map is durable */   \
@@ -78,13 +79,13 @@
     X(AUTO_MINIMUM, "auto-minimum")     /* by default, no write is acknowledged on one copy */     \
     X(URGENT_REPAIR, "urgent-repair")   /* a shard below its minimum is repaired at once */        \
     X(DEFER_PROMOTIONS, "defer-promotions") /* one map promotes a learner in many shards */        \
-    X(READY_IN_SYNC, "ready-in-sync")   /* a member that leaves an in-sync set is not ready */     \
-    X(EQUAL_COPIES, "equal-copies")     /* only suspects with equal digests stay in sync */        \
-    X(SET_ASIDE, "set-aside")           /* a shard without replicas blocks no other shard */       \
-    X(EXCLUSION, "exclusion")           /* broken links and slow disks keep a member down */       \
-    X(CHECK_DIGEST, "check-digest")     /* a slot that does not match its digest is damaged */     \
-    X(HOLD_DAMAGED, "hold-damaged")     /* requests wait for the repair of a damaged slot */       \
-    X(CHECK_SOURCE, "check-source")     /* only a checked source deletes or downgrades records */  \
+    X(READY_IN_SYNC, "ready-in-sync")       /* a member that leaves an in-sync set is not ready */ \
+    X(EQUAL_COPIES, "equal-copies")         /* only suspects with equal digests stay in sync */    \
+    X(SET_ASIDE, "set-aside")               /* a shard without replicas blocks no other shard */   \
+    X(EXCLUSION, "exclusion")               /* broken links and slow disks keep a member down */   \
+    X(CHECK_DIGEST, "check-digest")         /* a slot that does not match its digest is damaged */ \
+    X(HOLD_DAMAGED, "hold-damaged")         /* requests wait for the repair of a damaged slot */   \
+    X(CHECK_SOURCE, "check-source") /* only a checked source deletes or downgrades records */      \
     X(COMPARE_LEARNER, "compare-learner") /* a learner's digests must equal the primary's */       \
     X(JOURNAL_VERSION, "journal-version") /* a journal's record must have the listed version */    \
     X(REPAIR_IN_STEP, "repair-in-step")   /* a repair never undoes a later commit */               \

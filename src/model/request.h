@@ -158,7 +158,8 @@ struct list_request {
 struct run_request {
     bool for_primary; // it may write or block; otherwise any in-sync replica can run it
     // Its transactions are those of several clients, so it fails with ERR_BUSY instead of waiting
-    // for one of them (rule 100). This is never transmitted.
+    // for one of them (rule 100). In a REQUEST_CANCEL, it says that other clients of the group
+    // still wait. This is never transmitted.
     bool is_group;
     uint32_t wait_ms;       // for how long it may block before it must reply; RUN_WAIT_MS_MAX
     uint64_t wait_since_ms; // UTC; orders the blocked requests; 0 if no command can block

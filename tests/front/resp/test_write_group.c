@@ -1,11 +1,13 @@
-// A process pause between the first member of a write group and its submission (rules 37 and 100).
-// The simulator's own faults pause a node only between two turns.
+// Pauses and hang-ups of write groups (rules 37 and 100), at moments that the simulator's random
+// faults do not hit. Those pause a node only between two turns.
 
+#include "broken_rule.h"
 #include "front/resp/server.h"
 #include "sim/cluster/cluster_sim.h"
 #include "testing.h"
 
 enum { SECOND_US = 1000 * 1000, NODES = 3 };
+enum { LINK_US = 50 * 1000, HANG_UP_STEP_US = LINK_US, HANG_UP_STEPS_MAX = 40 };
 
 struct caller_end {
     struct client_connection *connection; // NULL after the server has closed it
@@ -103,9 +105,8 @@ static int start(void **state)
 
 static int finish(void **state)
 {
-    (void)state;
     cluster_sim_release(&cluster);
-    return 0;
+    return broken_rule_mend(state);
 }
 
 // The primary takes the first client's write, and is paused while it reads from the second client.
@@ -133,4 +134,46 @@ TEST_WITH(test_write_group__does_not_run_after_a_pause_that_outlasts_the_lease, 
     write_before_pause(3 * SECOND_US);
     assert_string_equal(call(&second, "exists a\r\n"), ":0\r\n");
     assert_null(first.connection);
+}
+
+// Returns whether a member loses its reply if another one hangs up while a silent follower is being
+// removed. `step` counts from the map that marks it as down. Sets `*is_last` if the group was
+// answered before the hang-up.
+static bool hang_up_harms_member(unsigned step, bool *is_last)
+{
+    static const struct net_sim_faults slow = {.delay = {.us_min = LINK_US, .us_max = LINK_US}};
+    struct sim_node *follower = &cluster.nodes[(primary->index + 1) % NODES];
+    uint64_t epoch = cluster.newest.epoch;
+    assert_string_equal(call(&second, "set b 0\r\n"), "+OK\r\n");
+    net_sim_set_faults(cluster.net, &slow);
+    sim_node_stop(follower);
+    send_command(&first, "incr a\r\n");
+    send_command(&second, "incr b\r\n");
+    while (cluster.newest.epoch == epoch)
+        assert_true(timeline_step(cluster.timeline));
+    run_for((uint64_t)step * HANG_UP_STEP_US);
+    *is_last = second.reply[0] != '\0';
+    client_connection_close(first.connection);
+    run_for(2 * SECOND_US);
+    return strcmp(second.reply, ":1\r\n") != 0;
+}
+
+static bool some_hang_up_harms_member(void)
+{
+    bool is_last = false;
+    bool harms = false;
+    for (unsigned step = 0; !is_last && !harms; step++) {
+        assert_true(step < HANG_UP_STEPS_MAX);
+        start(NULL);
+        harms = hang_up_harms_member(step, &is_last);
+        assert_null(cluster.violation);
+        cluster_sim_release(&cluster);
+    }
+    return harms;
+}
+
+TEST_WITH(test_write_group__a_hang_up_leaves_the_others_their_replies, NULL, broken_rule_mend)
+{
+    assert_false(some_hang_up_harms_member());
+    broken_rule_goes_wrong(RULE_GROUP_OUTCOME, some_hang_up_harms_member);
 }

@@ -40,10 +40,11 @@ static enum err age_error(const struct router *router, const struct relay *relay
                                                                                  : ERR_UNAVAILABLE);
 }
 
-void relay_cancel(struct router *router, struct effects *effects, struct relay *relay)
+static void withdraw_relay(struct router *router, struct effects *effects, struct relay *relay,
+                           enum relay_demand demand)
 {
-    if (relay->demand == DEMAND_RESULT)
-        relay->demand = DEMAND_CANCELLED;
+    if (relay->demand < demand)
+        relay->demand = demand;
     (void)relay_allow_only_lookups(relay);
     if (relay->request.kind == REQUEST_RUN)
         relay->request.run.wait_ms = 0;
@@ -52,6 +53,11 @@ void relay_cancel(struct router *router, struct effects *effects, struct relay *
     else if (relay->state == RELAY_HERE ? strong_withdraw(router->strong, relay->id)
                                         : !relay_may_be_applied(relay))
         relay_on_reply(router, effects, relay, &(struct reply){.error = ERR_TIMEOUT});
+}
+
+void relay_cancel(struct router *router, struct effects *effects, struct relay *relay)
+{
+    withdraw_relay(router, effects, relay, DEMAND_CANCELLED);
 }
 
 // A request that is still waiting to run on this node is withdrawn, so its outcome is known.
@@ -66,15 +72,18 @@ static void give_up(struct router *router, struct effects *effects, struct relay
 
 // Without a lease, the request is not tried again either. Its client may continue on another node,
 // and a retry after this node's return could overwrite that client's newer writes.
-void router_cancel(struct router *router, struct effects *effects, uint64_t tag)
+void router_cancel(struct router *router, struct effects *effects, const struct request *cancel)
 {
-    struct relay *relay = relays_find_origin(&router->relays, 0, tag);
+    struct relay *relay = relays_find_origin(&router->relays, 0, cancel->tag);
     router_look_at_time(router, effects->now_us);
+    if (relay == NULL)
+        return;
+    if (cancel->run.is_group && RULE(GROUP_OUTCOME))
+        withdraw_relay(router, effects, relay, DEMAND_OUTCOME);
     // A lease that is only missing for a long turn does not make the client's outcome unknown.
-    if (relay != NULL &&
-        (lease_is_held(&router->agreement->lease) || strong_is_resuming(router->strong)))
+    else if (lease_is_held(&router->agreement->lease) || strong_is_resuming(router->strong))
         relay_cancel(router, effects, relay);
-    else if (relay != NULL)
+    else
         give_up(router, effects, relay);
 }
 

@@ -86,9 +86,11 @@ static void on_probe_answer(struct router *router, struct effects *effects, stru
 void relay_on_reply(struct router *router, struct effects *effects, struct relay *relay,
                     const struct reply *reply)
 {
+    bool outlasts_withdrawal =
+        relay->demand == DEMAND_OUTCOME ||
+        (relay->demand == DEMAND_RESULT && relay_is_stopped_waiter(router, relay));
     bool again = reply->error == ERR_RETRY || reply->error == ERR_UNDECIDED ||
-                 (reply->error == ERR_TIMEOUT && relay_is_stopped_waiter(router, relay) &&
-                  relay->demand == DEMAND_RESULT);
+                 (reply->error == ERR_TIMEOUT && outlasts_withdrawal);
     if (reply->error != ERR_UNDECIDED)
         relay->sent_epoch = 0; // this try ends with an answer
     else if (relay->state == RELAY_SENT)

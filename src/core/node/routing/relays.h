@@ -22,6 +22,9 @@ enum relay_state {
 // What the client still wants. It only moves down this list.
 enum relay_demand {
     DEMAND_RESULT,
+    // One member of a write group has cancelled, and others still wait. The request must not run,
+    // but its lookups continue until they find the outcome (rule 100).
+    DEMAND_OUTCOME,
     // The client has cancelled. It wants the result only if the request has already run.
     DEMAND_CANCELLED,
     // The same, because the process has paused since it received this write (rule 37).

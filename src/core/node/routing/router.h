@@ -61,7 +61,7 @@ void router_on_message(struct router *router, struct effects *effects, const str
                        const struct message *message);
 
 // Ends the wait of a command or read of one of this node's clients.
-void router_cancel(struct router *router, struct effects *effects, uint64_t tag);
+void router_cancel(struct router *router, struct effects *effects, const struct request *cancel);
 
 // The `answer` of core/strong; `context` is the router.
 void router_answer(void *context, struct effects *effects, uint64_t handle,

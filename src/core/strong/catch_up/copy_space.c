@@ -47,7 +47,8 @@ void copy_space_on_map(struct copy_space *space, const struct storage *storage)
 {
     const struct cluster_map *map = &storage->local->agreement->map;
     node_id self = storage->local->self;
-    *space = (struct copy_space){.retry_us = UNANSWERED_US / 2, .was_full = space->was_full,
+    *space = (struct copy_space){.retry_us = UNANSWERED_US / 2,
+                                 .was_full = space->was_full,
                                  .shortage = space->shortage,
                                  .home_hold = space->home_hold,
                                  .total_hold = space->total_hold};

@@ -29,7 +29,7 @@ struct copy_space {
     bool lacks_home, lacks_stand_in;   // slots of this kind have to be copied
     bool learns_home, learns_stand_in; // this node is a learner of such slots
     uint64_t ask_us;
-    uint64_t retry_us; // the last wait for missing answers, which doubles
+    uint64_t retry_us;                      // the last wait for missing answers, which doubles
     struct copy_sizes sizes[NODES_MAX + 1]; // by primary
 
     bool was_full; // this node has reported a full disk, and no ample space since (rule 80)

@@ -42,7 +42,7 @@ struct learner {
     uint64_t width; // of the current comparison's groups
     uint64_t resume_us;
     uint64_t token;
-    uint64_t first_rank; // the search for the next shard begins here (shard_rank)
+    uint64_t first_rank;         // the search for the next shard begins here (shard_rank)
     unsigned finished_keyspaces; // this many at the start of the current map need no catch-up
 };
 
@@ -172,8 +172,8 @@ static const struct replica_set *select_shard(struct learner *learner)
     const struct catch_up *catch_up = learner->catch_up;
     const struct cluster_map *map = &catch_up->local->agreement->map;
     const struct replica_set *set = NULL;
-    for (unsigned i = learner->finished_keyspaces; catch_up->promotions.is_learner && set == NULL && i < map->keyspace_count;
-         i++) {
+    for (unsigned i = learner->finished_keyspaces;
+         catch_up->promotions.is_learner && set == NULL && i < map->keyspace_count; i++) {
         const struct map_keyspace *keyspace = &map->keyspaces[i];
         if (!promotion_is_awaited(catch_up, keyspace))
             continue;
@@ -421,7 +421,8 @@ void learner_continue(struct learner *learner, struct effects *effects)
         sync_peer_ask_check(peer, effects, learner->salvage == FETCH_EXACT);
     } else if (learner->phase == PERSISTING &&
                learner->catch_up->storage->durable_token >= learner->token) {
-        promotion_on_synced(learner->catch_up, effects->now_us, peer->keyspace, &learner->slots, peer->join_epoch);
+        promotion_on_synced(learner->catch_up, effects->now_us, peer->keyspace, &learner->slots,
+                            peer->join_epoch);
         begin_slots(learner, effects);
     }
     promotion_continue(learner->catch_up, effects, learner->phase == IDLE);

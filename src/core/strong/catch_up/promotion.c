@@ -75,7 +75,8 @@ bool promotion_is_pending(const struct catch_up *catch_up, uint32_t keyspace, ui
 
 // A promotion waits for as long as the catch-up has lasted so far. The intervals between the maps
 // thus double, whatever the speed of the disks and links.
-static void defer_promotion(struct promotions *promotions, uint64_t now_us, struct deferral deferral)
+static void defer_promotion(struct promotions *promotions, uint64_t now_us,
+                            struct deferral deferral)
 {
     if (promotions->first_synced_us == 0)
         promotions->first_synced_us = now_us;
@@ -88,8 +89,8 @@ static void defer_promotion(struct promotions *promotions, uint64_t now_us, stru
         promotions->due_us = now_us + wait_us;
 }
 
-void promotion_on_synced(struct catch_up *catch_up, uint64_t now_us, uint32_t keyspace, const struct slot_set *slots,
-                         uint64_t join_epoch)
+void promotion_on_synced(struct catch_up *catch_up, uint64_t now_us, uint32_t keyspace,
+                         const struct slot_set *slots, uint64_t join_epoch)
 {
     struct promotions *promotions = &catch_up->promotions;
     struct synced_slots *synced = find(promotions, keyspace);
@@ -155,7 +156,7 @@ static bool next_promotion(const struct catch_up *catch_up, const struct map_key
             continue;
         bool is_candidate = set->join_epoch > after_epoch && set->join_epoch <= lowest;
         if (!is_candidate || synced->join_epochs[slot] != set->join_epoch ||
- slot_set_has(&synced->deferred, slot))
+            slot_set_has(&synced->deferred, slot))
             continue;
         if (set->join_epoch < lowest)
             slot_set_clear(&promote->slots);

@@ -21,8 +21,8 @@ struct synced_slots {
 struct promotions {
     struct synced_slots *synced[KEYSPACES_MAX];
     unsigned count;
-    bool is_learner;   // this node is live and is catching up on at least one slot
-    uint64_t paced_us; // the rate limit of catch-up allows no fetch before this time
+    bool is_learner;          // this node is live and is catching up on at least one slot
+    uint64_t paced_us;        // the rate limit of catch-up allows no fetch before this time
     uint64_t first_synced_us; // when the first shard since the last idle time was finished, or 0
     uint64_t due_us;          // when the deferred promotions are requested; 0 if there are none
 };
@@ -37,8 +37,8 @@ bool promotion_is_awaited(const struct catch_up *catch_up, const struct map_keys
 bool promotion_is_pending(const struct catch_up *catch_up, uint32_t keyspace, uint16_t slot);
 
 // `slots` belong to one shard.
-void promotion_on_synced(struct catch_up *catch_up, uint64_t now_us, uint32_t keyspace, const struct slot_set *slots,
-                         uint64_t join_epoch);
+void promotion_on_synced(struct catch_up *catch_up, uint64_t now_us, uint32_t keyspace,
+                         const struct slot_set *slots, uint64_t join_epoch);
 
 // Requests the deferred promotions if they are due, or if no shard is left to catch up on.
 void promotion_continue(struct catch_up *catch_up, struct effects *effects, bool is_idle);

@@ -11,6 +11,7 @@ enum { GROUP_MEMBERS_MAX = 32, GROUP_PROGRAM_BYTES_MAX = 16 << 10 };
 
 struct group_member {
     struct client *client; // it lives until its question is answered
+    struct write_group **joined;
     size_t transactions;
 };
 
@@ -52,6 +53,9 @@ static void distribute_results(const struct write_group *group, const struct rep
 static void on_group_reply(void *context, const struct reply *reply)
 {
     struct write_group *group = context;
+    for (size_t i = 0; i < group->count; i++)
+        if (group->members[i].client->stream.socket != NULL)
+            *group->members[i].joined = NULL;
     // One member would have had to wait, or has canceled the request. It has had no effect.
     bool is_dissolved = reply->error == ERR_BUSY || reply->error == ERR_TIMEOUT;
     if (group->count == 1)
@@ -113,8 +117,8 @@ static struct write_group *open_group(struct resp *resp, const struct grouped_wr
     return group;
 }
 
-uint64_t write_group_ask(struct client *client, const struct grouped_write *write,
-                         client_respond *respond)
+void write_group_ask(struct client *client, const struct grouped_write *write,
+                     client_respond *respond, struct write_group **joined)
 {
     struct resp *resp = client->resp;
     const struct request *request = write->request;
@@ -125,17 +129,39 @@ uint64_t write_group_ask(struct client *client, const struct grouped_write *writ
     if (resp->write_group == NULL &&
         (strong == NULL || !strong_takes_groups(strong, request->keyspace, request->slot))) {
         client_ask(client, 0, request, respond);
-        return request->tag;
+        return;
     }
     struct request room;
     if (client_admit(client, 0, request, respond, &room) == NULL)
-        return request->tag;
+        return;
     if (resp->write_group == NULL)
         resp->write_group = open_group(resp, write);
     struct write_group *group = resp->write_group;
     buf_append(&group->program, request->value.bytes + write->header_bytes,
                request->value.length - write->header_bytes);
     buf_append_slice(&group->resolved, request->run.resolved);
-    group->members[group->count++] = (struct group_member){client, write->transactions};
-    return group->request.tag;
+    group->members[group->count++] = (struct group_member){client, joined, write->transactions};
+    *joined = group;
+}
+
+static bool has_waiting_member(const struct write_group *group)
+{
+    for (size_t i = 0; i < group->count; i++) {
+        const struct client *client = group->members[i].client;
+        if (client->stream.socket != NULL && !client_is_dismissed(client) &&
+            !client_has_given_up(client))
+            return true;
+    }
+    return false;
+}
+
+void write_group_cancel(struct resp *resp, struct write_group *group)
+{
+    const struct request cancel = {.kind = REQUEST_CANCEL,
+                                   .keyspace = group->request.keyspace,
+                                   .tag = group->request.tag,
+                                   .run.is_group = has_waiting_member(group)};
+    if (resp->write_group == group)
+        write_group_submit(resp);
+    resp_send(resp, &cancel);
 }
