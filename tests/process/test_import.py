@@ -162,6 +162,7 @@ class Import(cluster.ClusterTest):
         self.cluster.succeed("put", "a", "1")
         ran = self.cluster.command("delete", "--prefix", "")
         self.assertEqual((ran.status, "--yes" in ran.errors, self.stored()), (2, True, {"a": "1"}))
+        self.assertIn("must not be empty", cluster.run_program(cluster.BRUSIO, "--dir", "", "nodes").errors)
 
     def test_a_scoped_read_token_exports_its_keys(self) -> None:
         self.cluster.succeed("import", self.write("a.csv", "key,value\nshop:a,1\nother,2\n"))

@@ -242,6 +242,9 @@ static enum err take_value(struct options *options, unsigned id, const char *val
     } else if (options_have(options, id)) {
         return errmsg_set(detail, ERR_INVALID, "--%s is given twice", spec->name);
     }
+    // The paths in the directory would otherwise start at the root of the file system.
+    if (id == OPTION_DIR && value[0] == '\0')
+        return errmsg_set(detail, ERR_INVALID, "--dir must not be empty");
     enum err error = ERR_OK;
     if (id == OPTION_MIN_IN_SYNC && strcmp(value, "auto") == 0)
         options->number[id] = MIN_IN_SYNC_AUTO;
