@@ -62,49 +62,28 @@ enum err base64_read(struct buf *out, struct slice text)
     return decode(text, sodium_base64_VARIANT_ORIGINAL, bytes, length, &length);
 }
 
-// Returns the value of a digit of either alphabet, or -1.
-static int digit_value(uint8_t byte)
+// Rewrites the text in the standard alphabet, on one line. A space inside a line stays, and is
+// invalid: it suggests prose, or a `+` that was lost in a URL.
+static void normalize_base64(struct buf *out, struct slice text)
 {
-    if (text_is_letter(byte))
-        return byte <= 'Z' ? byte - 'A' : byte - 'a' + 26;
-    if (text_is_digit(byte))
-        return byte - '0' + 52;
-    if (byte == '+' || byte == '-')
-        return 62;
-    return byte == '/' || byte == '_' ? 63 : -1;
+    for (size_t start = 0, end = 0; end <= text.length && text.length > 0; end++) {
+        if (end < text.length && text.bytes[end] != '\n' && text.bytes[end] != '\r')
+            continue;
+        buf_append_slice(out, text_trim(slice_of(text.bytes + start, end - start)));
+        start = end + 1;
+    }
+    for (size_t i = 0; i < out->length; i++)
+        out->bytes[i] = out->bytes[i] == '-' ? '+' : out->bytes[i] == '_' ? '/' : out->bytes[i];
+    while (out->length % 4 != 0)
+        buf_append_u8(out, '=');
 }
 
 enum err base64_read_lenient(struct buf *out, struct slice text)
 {
-    uint32_t bits = 0;
-    unsigned bit_count = 0;
-    size_t padding = 0;
-    bool has_digits = false;
-    bool after_space = false; // a space inside a line suggests prose, or a `+` lost in a URL
-    for (size_t i = 0; i < text.length; i++) {
-        uint8_t byte = text.bytes[i];
-        if (byte == '\r' || byte == '\n') {
-            has_digits = after_space = false;
-        } else if (byte == ' ' || byte == '\t') {
-            after_space = has_digits;
-        } else if (byte == '=') {
-            padding++;
-        } else {
-            int value = digit_value(byte);
-            if (value < 0 || padding > 0 || after_space)
-                return ERR_INVALID;
-            has_digits = true;
-            bits = bits << 6 | (uint32_t)value;
-            bit_count += 6;
-            if (bit_count >= 8) {
-                bit_count -= 8;
-                buf_append_u8(out, (uint8_t)(bits >> bit_count));
-                bits &= (1u << bit_count) - 1;
-            }
-        }
-    }
-    // Each padding character stands for two leftover bits.
-    if (bit_count >= 6 || bits != 0 || padding > bit_count / 2)
-        return ERR_INVALID;
-    return out->overflown ? ERR_TOO_LARGE : ERR_OK;
+    struct buf standard;
+    buf_init(&standard, SIZE_MAX);
+    normalize_base64(&standard, text);
+    enum err error = base64_read(out, buf_slice(&standard));
+    buf_release(&standard);
+    return error;
 }

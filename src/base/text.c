@@ -2,6 +2,8 @@
 
 #include "base/utf8.h"
 
+#include <sodium.h>
+
 int text_hex_value(uint8_t digit)
 {
     if (text_is_digit(digit))
@@ -44,8 +46,8 @@ struct slice text_trim(struct slice text)
 void text_append_hex(struct buf *out, struct slice bytes)
 {
     for (size_t i = 0; i < bytes.length; i++) {
-        buf_append_u8(out, (uint8_t) "0123456789abcdef"[bytes.bytes[i] >> 4]);
-        buf_append_u8(out, (uint8_t) "0123456789abcdef"[bytes.bytes[i] & 15]);
+        char digits[3];
+        buf_append(out, sodium_bin2hex(digits, sizeof digits, bytes.bytes + i, 1), 2);
     }
 }
 
@@ -53,15 +55,11 @@ bool text_read_hex(struct slice text, uint8_t *out, size_t length)
 {
     if (text.length != 2 * length)
         return false;
-    for (size_t i = 0; i < length; i++) {
-        int high = text_hex_value(text.bytes[2 * i]);
-        int low = text_hex_value(text.bytes[2 * i + 1]);
-        if (high < 0 || low < 0 || text_lower(text.bytes[2 * i]) != text.bytes[2 * i] ||
-            text_lower(text.bytes[2 * i + 1]) != text.bytes[2 * i + 1])
+    for (size_t i = 0; i < text.length; i++)
+        if (text_lower(text.bytes[i]) != text.bytes[i])
             return false;
-        out[i] = (uint8_t)(high * 16 + low);
-    }
-    return true;
+    return length == 0 || sodium_hex2bin(out, length, (const char *)text.bytes, text.length, NULL,
+                                         NULL, NULL) == 0;
 }
 
 bool text_read_hex_u64(struct slice text, uint64_t *out)

@@ -87,7 +87,9 @@ TEST(test_base64__lenient_reader_accepts_common_variants_only)
         assert_int_equal(base64_read_lenient(&out, slice_of_text(good[i])), ERR_OK);
         assert_true(slice_equal(buf_slice(&out), slice_of_text("\xfb\xff\xbfhi")));
     }
-    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        buf_clear(&out);
         assert_int_equal(base64_read_lenient(&out, slice_of_text(bad[i])), ERR_INVALID);
+    }
     buf_release(&out);
 }
