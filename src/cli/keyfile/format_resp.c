@@ -9,6 +9,7 @@
 #include "base/integer.h"
 #include "base/text.h"
 #include "cli/keyfile/element_commands.h"
+#include "redis_format/words.h"
 
 enum {
     COUNT_LINE_BYTES_MAX = 16,
@@ -125,42 +126,6 @@ static enum err read_resp_array(struct resp_parser *parser)
 
 // --- inline commands
 
-static bool at_space(const struct cursor *in)
-{
-    return cursor_left(in) == 0 || *in->next == ' ' || *in->next == '\t';
-}
-
-// Decodes the escape after a backslash between double quotes.
-static uint8_t take_escape(struct cursor *in)
-{
-    static const char letters[] = "nrtba";
-    uint8_t byte = cursor_u8(in);
-    if (byte == 'x' && cursor_left(in) >= 2 && text_hex_value(in->next[0]) >= 0 &&
-        text_hex_value(in->next[1]) >= 0) {
-        struct slice digits = cursor_bytes(in, 2);
-        return (uint8_t)(text_hex_value(digits.bytes[0]) * 16 + text_hex_value(digits.bytes[1]));
-    }
-    const char *letter = memchr(letters, byte, strlen(letters));
-    return letter != NULL ? (uint8_t) "\n\r\t\b\a"[letter - letters] : byte;
-}
-
-// Returns false if a quote is not closed, or is not followed by a space.
-static bool take_resp_word(struct cursor *in, struct buf *out)
-{
-    while (!at_space(in) && *in->next != '"' && *in->next != '\'')
-        buf_append_u8(out, cursor_u8(in));
-    if (at_space(in))
-        return true;
-    uint8_t quote = cursor_u8(in);
-    for (uint8_t byte; (byte = cursor_u8(in)) != quote && !in->failed; buf_append_u8(out, byte)) {
-        if (byte == '\\' && quote == '"')
-            byte = take_escape(in);
-        else if (byte == '\\' && cursor_left(in) > 0 && *in->next == '\'')
-            byte = cursor_u8(in);
-    }
-    return !in->failed && at_space(in);
-}
-
 // Returns the next line, including its line ending. A very long line may be cut short, but the
 // result is then still longer than LINE_BYTES_MAX.
 static struct slice peek_line(struct input *input)
@@ -179,16 +144,14 @@ static struct slice peek_line(struct input *input)
 static enum err read_inline(struct resp_parser *parser)
 {
     struct slice line = peek_line(&parser->reader->input);
-    struct cursor in = cursor_of(text_trim(line));
+    struct slice rest = text_trim(line);
     enum err error = line.length > LINE_BYTES_MAX ? too_large(parser) : ERR_OK;
-    bool is_comment = cursor_left(&in) > 0 && *in.next == '#';
+    bool is_comment = text_begins(rest, "#");
     if (is_comment)
         key_reader_warn(parser->reader, KEY_WARNING_NOT_DATA);
-    while (error == ERR_OK && !is_comment && cursor_left(&in) > 0) {
+    while (error == ERR_OK && !is_comment && words_remain(&rest)) {
         buf_clear(&parser->word);
-        if (at_space(&in))
-            in.next++;
-        else if (take_resp_word(&in, &parser->word))
+        if (words_take(&rest, &parser->word))
             error = add_word(parser, buf_slice(&parser->word));
         else
             error = errmsg_set(&parser->reader->problem, ERR_INVALID,

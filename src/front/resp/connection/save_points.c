@@ -1,34 +1,27 @@
 #include "front/resp/connection/save_points.h"
 
 #include "base/integer.h"
+#include "redis_format/words.h"
 
 #include <inttypes.h>
 
-static bool is_point_separator(uint8_t byte)
+static bool take_point_number(struct slice *text, uint64_t *out)
 {
-    return byte == ' ' || byte == '\t';
-}
-
-// Returns the next word from `*at` on, which is empty at the end of the text.
-static struct slice next_point_word(struct slice text, size_t *at)
-{
-    while (*at < text.length && is_point_separator(text.bytes[*at]))
-        ++*at;
-    size_t start = *at;
-    while (*at < text.length && !is_point_separator(text.bytes[*at]))
-        ++*at;
-    return start < *at ? slice_of(text.bytes + start, *at - start) : slice_of(NULL, 0);
+    struct buf word;
+    buf_init(&word, SIZE_MAX);
+    bool is_valid = words_remain(text) && words_take(text, &word) &&
+                    integer_read_unsigned(buf_slice(&word), out);
+    buf_release(&word);
+    return is_valid;
 }
 
 bool save_points_parse(struct slice text, struct save_points *out)
 {
-    size_t at = 0;
     *out = (struct save_points){0};
-    for (struct slice word; (word = next_point_word(text, &at)).length > 0;) {
+    while (words_remain(&text)) {
         struct save_point point;
-        if (out->count == SAVE_POINTS_MAX || !integer_read_unsigned(word, &point.seconds) ||
-            !integer_read_unsigned(next_point_word(text, &at), &point.changes) ||
-            point.seconds == 0)
+        if (out->count == SAVE_POINTS_MAX || !take_point_number(&text, &point.seconds) ||
+            !take_point_number(&text, &point.changes) || point.seconds == 0)
             return false;
         out->items[out->count++] = point;
     }
