@@ -1,56 +1,21 @@
 #include "guest/guest_files.h"
 
 #include "adapter/os/file_note.h"
-#include "adapter/os/file_os.h"
 #include "base/log.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { PORT_BYTES_MAX = 8 };
 
 static const char port_file[] = "guest.port";
 
-static enum err open_directory(const char *directory, struct file_os *out)
-{
-    *out = (struct file_os){.directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (out->directory_fd < 0)
-        return errno == ENOENT ? ERR_NOT_FOUND : ERR_IO;
-    return ERR_OK;
-}
-
-static enum err read_file(const char *directory, const char *name, struct buf *out)
-{
-    struct file_os os;
-    enum err error = open_directory(directory, &os);
-    if (error != ERR_OK)
-        return error;
-    struct files files = file_os_port(&os);
-    error = file_note_read(&files, name, out);
-    close(os.directory_fd);
-    return error;
-}
-
-enum err guest_files_replace(const char *directory, const char *name, struct slice contents)
-{
-    struct file_os os;
-    enum err error = open_directory(directory, &os);
-    if (error != ERR_OK)
-        return error;
-    struct files files = file_os_port(&os);
-    error = file_note_replace(&files, name, contents);
-    close(os.directory_fd);
-    return error;
-}
-
 enum err guest_files_read_credentials(const char *directory, struct buf *bytes,
                                       struct guest_credentials *out, struct errmsg *detail)
 {
-    enum err error = read_file(directory, GUEST_CREDENTIALS_FILE, bytes);
+    enum err error = file_note_read_in(directory, GUEST_CREDENTIALS_FILE, bytes);
     if (error == ERR_OK)
         error = guest_credentials_decode(buf_slice(bytes), out);
     if (error == ERR_NOT_FOUND || (error == ERR_OK && out->admission.person == 0))
@@ -67,7 +32,7 @@ uint16_t guest_files_read_port(const char *directory)
 {
     struct buf text;
     buf_init(&text, PORT_BYTES_MAX);
-    enum err error = read_file(directory, port_file, &text);
+    enum err error = file_note_read_in(directory, port_file, &text);
     buf_append_u8(&text, '\0');
     unsigned long port =
         error == ERR_OK && !text.overflown ? strtoul((const char *)text.bytes, NULL, 10) : 0;
@@ -80,7 +45,7 @@ void guest_files_write_port(const char *directory, uint16_t port)
     struct buf text;
     buf_init(&text, PORT_BYTES_MAX);
     buf_append_format(&text, "%u\n", port);
-    enum err error = guest_files_replace(directory, port_file, buf_slice(&text));
+    enum err error = file_note_replace_in(directory, port_file, buf_slice(&text));
     if (error != ERR_OK)
         log_line(LOG_WARNING,
                  "cannot write %s/%s, so the guest port will change at the next start: %s",
@@ -90,7 +55,7 @@ void guest_files_write_port(const char *directory, uint16_t port)
 
 void guest_files_write_marker(const char *directory, const char *name)
 {
-    enum err error = guest_files_replace(directory, name, slice_of_text("\n"));
+    enum err error = file_note_replace_in(directory, name, slice_of_text("\n"));
     if (error != ERR_OK)
         log_line(LOG_WARNING, "cannot write %s/%s: %s", directory, name, err_sentence(error));
 }

@@ -16,10 +16,6 @@ WARN_UNUSED enum err guest_files_read_credentials(const char *directory, struct 
 uint16_t guest_files_read_port(const char *directory);
 void guest_files_write_port(const char *directory, uint16_t port);
 
-// Durably creates or replaces a file.
-WARN_UNUSED enum err guest_files_replace(const char *directory, const char *name,
-                                         struct slice contents);
-
 // Durably creates a file whose existence is its only content. A failure is logged.
 void guest_files_write_marker(const char *directory, const char *name);
 

@@ -1,5 +1,6 @@
 #include "guest/lost_decisions.h"
 
+#include "adapter/os/file_note.h"
 #include "base/base64.h"
 #include "base/log.h"
 #include "base/utf8.h"
@@ -67,7 +68,7 @@ enum err lost_decisions_save(const char *directory, const struct store *store,
     if (error == ERR_OK && listing.count > 0)
         error = listing.lines.overflown
                     ? ERR_TOO_LARGE
-                    : guest_files_replace(directory, name, buf_slice(&listing.lines));
+                    : file_note_replace_in(directory, name, buf_slice(&listing.lines));
     if (error == ERR_OK && listing.count > 0)
         log_line(LOG_WARNING,
                  "the cluster has lost %" PRIu64 " of the decisions in keyspace \"%s\"; "

@@ -1,8 +1,12 @@
 #include "adapter/os/file_note.h"
 
+#include "adapter/os/file_os.h"
 #include "base/check.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
+#include <unistd.h>
 
 enum err file_note_read(const struct files *files, const char *name, struct buf *out)
 {
@@ -62,4 +66,36 @@ enum err file_note_remove(const struct files *files, const char *name)
 {
     enum err error = files->ops->remove(files->self, name);
     return error == ERR_OK ? files->ops->sync_names(files->self) : error;
+}
+
+static enum err open_note_directory(const char *directory, struct file_os *out)
+{
+    *out = (struct file_os){.directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (out->directory_fd >= 0)
+        return ERR_OK;
+    return errno == ENOENT ? ERR_NOT_FOUND : file_os_error(errno);
+}
+
+enum err file_note_read_in(const char *directory, const char *name, struct buf *out)
+{
+    struct file_os os;
+    enum err error = open_note_directory(directory, &os);
+    if (error != ERR_OK)
+        return error;
+    struct files files = file_os_port(&os);
+    error = file_note_read(&files, name, out);
+    close(os.directory_fd);
+    return error;
+}
+
+enum err file_note_replace_in(const char *directory, const char *name, struct slice content)
+{
+    struct file_os os;
+    enum err error = open_note_directory(directory, &os);
+    if (error != ERR_OK)
+        return error;
+    struct files files = file_os_port(&os);
+    error = file_note_replace(&files, name, content);
+    close(os.directory_fd);
+    return error;
 }

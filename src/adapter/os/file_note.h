@@ -18,6 +18,12 @@ WARN_UNUSED enum err file_note_read(const struct files *files, const char *name,
 WARN_UNUSED enum err file_note_replace(const struct files *files, const char *name,
                                        struct slice content);
 
+// The same two for the directory at a path, with ERR_NOT_FOUND if it does not exist. Only its owner
+// can read a new note.
+WARN_UNUSED enum err file_note_read_in(const char *directory, const char *name, struct buf *out);
+WARN_UNUSED enum err file_note_replace_in(const char *directory, const char *name,
+                                          struct slice content);
+
 // Allocates disk space, if there is any, so that the next file_note_replace of at most
 // FILE_PAGE_BYTES succeeds on a full disk.
 void file_note_reserve(const struct files *files, const char *name);

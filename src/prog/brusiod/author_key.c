@@ -1,5 +1,6 @@
 #include "prog/brusiod/author_key.h"
 
+#include "adapter/os/file_note.h"
 #include "base/log.h"
 #include "registry/registry.h"
 
@@ -8,6 +9,8 @@
 #include <stdio.h>
 #include <sys/random.h>
 #include <unistd.h>
+
+#define AUTHOR_KEY_NAME "author.key"
 
 enum { PATH_BYTES_MAX = 4096 };
 
@@ -32,48 +35,33 @@ static enum err read_key(int fd, const char *path, struct signing_secret *out,
     return ERR_OK;
 }
 
-// Written under another name first, so that there is never a part of a key.
-static enum err write_key(const char *directory, const char *path, const struct signing_secret *key,
+static enum err write_key(const char *directory, const char *name, const struct signing_secret *key,
                           struct errmsg *detail)
 {
-    char draft[PATH_BYTES_MAX + 8];
-    enum err error = ERR_OK;
-    snprintf(draft, sizeof draft, "%s.new", path);
-    int fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return io_error("create", draft, detail);
-    if (write(fd, key->bytes, sizeof key->bytes) != (ssize_t)sizeof key->bytes || fsync(fd) != 0)
-        error = io_error("write", draft, detail);
-    close(fd);
-    if (error == ERR_OK && rename(draft, path) != 0)
-        error = io_error("create", path, detail);
-    int parent = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (error == ERR_OK && (parent < 0 || fsync(parent) != 0))
-        error = io_error("sync", directory, detail);
-    if (parent >= 0)
-        close(parent);
-    return error;
+    enum err error = file_note_replace_in(directory, name, slice_of(key->bytes, sizeof key->bytes));
+    return error == ERR_OK ? ERR_OK
+                           : errmsg_set(detail, error, "cannot write %s/%s: %s", directory, name,
+                                        err_sentence(error));
 }
 
-static enum err make_key(const char *directory, const char *path, struct signing_secret *out,
-                         struct errmsg *detail)
+static enum err make_key(const char *directory, struct signing_secret *out, struct errmsg *detail)
 {
     if (getrandom(out->bytes, sizeof out->bytes, 0) != (ssize_t)sizeof out->bytes)
         return errmsg_set(detail, ERR_IO, "cannot get random bytes from the system: %s",
                           strerror(errno));
-    return write_key(directory, path, out, detail);
+    return write_key(directory, AUTHOR_KEY_NAME, out, detail);
 }
 
 enum err author_key_open(const char *directory, struct signing_secret *out, struct errmsg *detail)
 {
     char path[PATH_BYTES_MAX];
-    if ((size_t)snprintf(path, sizeof path, "%s/author.key", directory) >= sizeof path)
+    if ((size_t)snprintf(path, sizeof path, "%s/" AUTHOR_KEY_NAME, directory) >= sizeof path)
         return errmsg_set(detail, ERR_TOO_LARGE, "the directory path %s is too long", directory);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 && errno != ENOENT)
         return io_error("open", path, detail);
     if (fd < 0)
-        return make_key(directory, path, out, detail);
+        return make_key(directory, out, detail);
     enum err error = read_key(fd, path, out, detail);
     close(fd);
     return error;
@@ -81,15 +69,14 @@ enum err author_key_open(const char *directory, struct signing_secret *out, stru
 
 static void replace_key(const char *directory, struct signing_secret *key, struct slice restored)
 {
-    char path[PATH_BYTES_MAX];
     struct errmsg detail;
-    snprintf(path, sizeof path, "%s/author.key.old", directory);
-    enum err error = write_key(directory, path, key, &detail);
+    enum err error = write_key(directory, AUTHOR_KEY_NAME ".old", key, &detail);
     memcpy(key->bytes, restored.bytes, sizeof key->bytes);
-    snprintf(path, sizeof path, "%s/author.key", directory);
-    if (error == ERR_OK && write_key(directory, path, key, &detail) == ERR_OK)
-        log_line(LOG_INFO, "restored %s from the backup; the previous key is in %s.old", path,
-                 path);
+    if (error == ERR_OK && write_key(directory, AUTHOR_KEY_NAME, key, &detail) == ERR_OK)
+        log_line(LOG_INFO,
+                 "restored %s/" AUTHOR_KEY_NAME
+                 " from the backup; the previous key is in %s/" AUTHOR_KEY_NAME ".old",
+                 directory, directory);
     else
         log_line(LOG_WARNING, "the backup's author key lasts only until this node stops: %s",
                  detail.text);

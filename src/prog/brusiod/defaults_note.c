@@ -1,33 +1,16 @@
 #include "prog/brusiod/defaults_note.h"
 
 #include "adapter/os/file_note.h"
-#include "adapter/os/file_os.h"
 #include "base/log.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <unistd.h>
-
 #define DEFAULTS_NOTE_NAME "applied-defaults"
-
-static enum err transfer_defaults(const char *path, bool writes, struct buf *content)
-{
-    struct file_os directory = {.directory_fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (directory.directory_fd < 0)
-        return file_os_error(errno);
-    struct files files = file_os_port(&directory);
-    enum err error = writes ? file_note_replace(&files, DEFAULTS_NOTE_NAME, buf_slice(content))
-                            : file_note_read(&files, DEFAULTS_NOTE_NAME, content);
-    close(directory.directory_fd);
-    return error;
-}
 
 struct applied_defaults defaults_note_read(const char *directory)
 {
     struct applied_defaults applied = {0};
     struct buf content;
     buf_init(&content, FILE_PAGE_BYTES);
-    enum err error = transfer_defaults(directory, false, &content);
+    enum err error = file_note_read_in(directory, DEFAULTS_NOTE_NAME, &content);
     if (error == ERR_OK) {
         struct cursor in = cursor_of(buf_slice(&content));
         applied.given = (unsigned)cursor_varint_max(&in, SETS_ALL_OPTIONS);
@@ -50,7 +33,7 @@ void defaults_note_write(const char *directory, const struct applied_defaults *a
     keyspace_options_encode(&content, &applied->options);
     if (applied->follows_redelivery)
         buf_append_u8(&content, 1);
-    enum err error = transfer_defaults(directory, true, &content);
+    enum err error = file_note_replace_in(directory, DEFAULTS_NOTE_NAME, buf_slice(&content));
     buf_release(&content);
     if (error != ERR_OK)
         log_line(LOG_WARNING, "cannot write %s/" DEFAULTS_NOTE_NAME ": %s", directory,

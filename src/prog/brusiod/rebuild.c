@@ -27,15 +27,6 @@ enum { STORES = sizeof stores / sizeof *stores };
 
 // --- the file
 
-static enum err open_directory(const struct rebuild *rebuild, struct file_os *out,
-                               struct errmsg *detail)
-{
-    out->directory_fd = open(rebuild->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (out->directory_fd >= 0)
-        return ERR_OK;
-    return errmsg_set(detail, ERR_IO, "cannot open %s: %s", rebuild->directory, strerror(errno));
-}
-
 static enum err note_failure(const struct rebuild *rebuild, const char *doing, enum err error,
                              struct errmsg *detail)
 {
@@ -45,16 +36,10 @@ static enum err note_failure(const struct rebuild *rebuild, const char *doing, e
 
 static enum err write_note(struct rebuild *rebuild, enum rebuild_phase phase, struct errmsg *detail)
 {
-    struct file_os os;
     char text[NOTE_BYTES_MAX];
-    enum err error = open_directory(rebuild, &os, detail);
-    if (error != ERR_OK)
-        return error;
-    struct files files = file_os_port(&os);
     int length = snprintf(text, sizeof text, NOTE_FORMAT, (unsigned)phase, rebuild->number,
                           rebuild->old_store_id);
-    error = file_note_replace(&files, NOTE, slice_of(text, (size_t)length));
-    close(os.directory_fd);
+    enum err error = file_note_replace_in(rebuild->directory, NOTE, slice_of(text, (size_t)length));
     if (error != ERR_OK)
         return note_failure(rebuild, "write", error, detail);
     rebuild->phase = phase;
@@ -79,15 +64,9 @@ static bool parse_note(struct rebuild *rebuild, const struct buf *text)
 // Without a file the phase stays REBUILD_NONE.
 static enum err read_note(struct rebuild *rebuild, struct errmsg *detail)
 {
-    struct file_os os;
     struct buf text;
-    enum err error = open_directory(rebuild, &os, detail);
-    if (error != ERR_OK)
-        return error;
-    struct files files = file_os_port(&os);
     buf_init(&text, NOTE_BYTES_MAX);
-    error = file_note_read(&files, NOTE, &text);
-    close(os.directory_fd);
+    enum err error = file_note_read_in(rebuild->directory, NOTE, &text);
     if (error == ERR_NOT_FOUND)
         error = ERR_OK;
     else if (error == ERR_TOO_LARGE || (error == ERR_OK && !parse_note(rebuild, &text)))
@@ -164,18 +143,15 @@ static enum err set_store_aside(const struct rebuild *rebuild, const char *store
 
 static enum err set_aside(struct rebuild *rebuild, struct errmsg *detail)
 {
-    struct file_os os;
     for (unsigned i = 0; i < STORES; i++) {
         enum err error = set_store_aside(rebuild, stores[i], detail);
         if (error != ERR_OK)
             return error;
     }
-    enum err error = open_directory(rebuild, &os, detail);
-    if (error != ERR_OK)
-        return error;
-    struct files files = file_os_port(&os);
-    error = files.ops->sync_names(files.self);
-    close(os.directory_fd);
+    int directory = open(rebuild->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    enum err error = directory >= 0 && fsync(directory) == 0 ? ERR_OK : file_os_error(errno);
+    if (directory >= 0)
+        close(directory);
     if (error != ERR_OK)
         return errmsg_set(detail, error, "cannot sync %s", rebuild->directory);
     return write_note(rebuild, REBUILD_REPLACING, detail);
