@@ -28,7 +28,11 @@ TEST(test_option_spec__takes_durations)
                  {"5S", 0},
                  {"18446744073709551615d", 0},
                  {"99999999999999999999999999999s", 0}};
-    static const struct option_spec spec = {"t", OPTION_KIND_DURATION, "TIME", "", 5, 316224000000};
+    static const struct option_spec spec = {.name = "t",
+                                            .kind = OPTION_KIND_DURATION,
+                                            .value_name = "TIME",
+                                            .least = 5,
+                                            .most = 316224000000};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         uint64_t ms = 0;
         struct errmsg detail = {""};
@@ -63,7 +67,11 @@ TEST(test_option_spec__keeps_the_unit_of_a_bare_number)
 
 TEST(test_option_spec__tells_choices_by_number)
 {
-    static const struct option_spec spec = {"c", OPTION_KIND_CHOICE, "one|two|three", "", 0, 0};
+    static const struct option_spec spec = {.name = "c",
+                                            .kind = OPTION_KIND_CHOICE,
+                                            .value_name = "one|two|three",
+                                            .least = 0,
+                                            .most = 0};
     static const char *const good[] = {"one", "two", "three"};
     static const char *const bad[] = {"", "on", "ones", "one|two", "|", "four"};
     struct errmsg detail = {""};
@@ -79,7 +87,8 @@ TEST(test_option_spec__tells_choices_by_number)
 
 TEST(test_option_spec__takes_numbers_in_range)
 {
-    static const struct option_spec spec = {"n", OPTION_KIND_NUMBER, "N", "", 5, 7};
+    static const struct option_spec spec = {
+        .name = "n", .kind = OPTION_KIND_NUMBER, .value_name = "N", .least = 5, .most = 7};
     static const char *const bad[] = {"4", "8", "", "6x", "-6"};
     struct errmsg detail = {""};
     uint64_t number;
