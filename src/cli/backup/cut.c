@@ -257,7 +257,8 @@ static enum err begin_cut(struct session *session, const char *const *names, siz
     cut->covered = memory_zeroed(count + 1, sizeof *cut->covered);
     enum err error = count == 0 ? ERR_OK : try_one(cut, detail);
     for (unsigned i = 0; i < TRIES && !interrupt_seen(); i++) {
-        if ((error == ERR_OK && is_complete(cut)) || error == ERR_DENIED || error == ERR_FORBIDDEN)
+        bool is_rejected = error == ERR_DENIED || error == ERR_FORBIDDEN || error == ERR_INVALID;
+        if ((error == ERR_OK && is_complete(cut)) || is_rejected)
             break;
         if (i > 1)
             interrupt_sleep(PAUSE_MS);
