@@ -58,7 +58,7 @@ export class Bookings {
     }
 
     /**
-     * Submits the edits without waiting for their outcomes, so that the primary decides them together.
+     * Submits the edits in order. The phone learns their outcomes from the receipts among the changes.
      * @param {SyncRequest} request
      * @returns {Promise<SyncResponse>}
      */

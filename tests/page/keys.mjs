@@ -179,15 +179,21 @@ test("the editor opens on screen at the end of a long list", () =>
         assert.ok(y >= 0 && y < 720, `the key is at ${y} after the editor has closed`);
     }));
 
+// Both bookings succeed only if each arrives before its node has received the other.
+async function bookTwice(seat) {
+    const headers = { Authorization: `Bearer ${token}`, "If-None-Match": "*" };
+    const book = (node, body) => fetch(`${node}/v1/kv/seats/${seat}`, { method: "PUT", body, headers });
+    return (await Promise.all([book(here, "Anna"), book(other, "Bruno")])).every((response) => response.ok);
+}
+
 test("a first-wins keyspace shows tentative, final and rejected writes", async () => {
-    // After its first rumor, a node keeps its writes to itself until the keyspace is resumed.
-    const options = { mode: "optimistic", first_wins: true, paused: true, rumor_ms: 1e9, anti_entropy_ms: 1e9 };
+    const options = { mode: "optimistic", first_wins: true, paused: true };
     await request(here, "POST", "/v1/keyspaces", { name: "seats", ...options });
     await put("seats/here", "Carla", here);
     await put("seats/other", "Dario");
     await withSession(here, async (page) => {
-        await put("seats/1A", "Anna", here);
-        await put("seats/1A", "Bruno");
+        let seat = 0;
+        await until(() => bookTwice(seat++));
         await page.getByRole("link", { name: "Keys" }).click();
         await page.getByLabel("Keyspace").selectOption("seats");
         await open(page, "here");

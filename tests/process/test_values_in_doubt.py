@@ -34,7 +34,8 @@ class ValuesInDoubt(cluster.ClusterTest):
 
     def is_collected(self):
         report = self.nodes.client(MEMBER).ask("GET", "/v1/keyspaces/notes/stability").json()
-        return report["operations"]["horizon"] == report["operations"]["known"] and not report["versions"]["certificates"]
+        counts = report["operations"]
+        return counts["horizon"] == counts["known"] and not report["versions"]["certificates"]
 
     def setUp(self):
         """The member deletes `password` while the peer is away, and then loses the other two keys."""
@@ -75,9 +76,10 @@ class ValuesInDoubt(cluster.ClusterTest):
         self.assertIn("is not in doubt", self.brusio(*resume, "--yes", "shoping").errors)
         self.expect_error(self.nodes.client(MEMBER).post("/v1/keyspaces/notes/doubts", {"restore": ["x"]}), 400)
         self.assertEqual(self.brusio(*resume, "--yes", "shopping").status, 0)
+        expected = ["text of shopping", 404, 404]
         for node in (MEMBER, PEER):
             cluster.wait_for("only the chosen value is left",
-                             lambda node=node: [self.value(node, key) for key in KEYS] == ["text of shopping", 404, 404])
+                             lambda node=node: [self.value(node, key) for key in KEYS] == expected)
 
 
 if __name__ == "__main__":
