@@ -91,7 +91,7 @@ def measure(group: servers.Servers, case: tuple[bool, int, int], writes: int) ->
 
 def shard(build: str, group: servers.Servers) -> None:
     subprocess.run([os.path.join(build, "brusio"), "keyspaces", "change", "default", "--dir", group.directory,
-                    "--strategy", "consistent", "--replication-factor", "3", "--pipeline-order", "slot"],
+                    "--strategy", "consistent", "--replication-factor", "3", "--pipeline-order", "slot", "--yes"],
                    check=True, stdout=subprocess.DEVNULL)
     servers.wait_until("three primaries", lambda: len(targets(group, True)) == servers.GROUP)
 

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import test from "node:test";
-import { button, confirm, nodes, openSection, until, withSession } from "./browser.mjs";
+import { button, confirm, nodes, openSection, request, until, withSession } from "./browser.mjs";
 import { withProxy } from "./proxy.mjs";
 
 const [here] = nodes;
@@ -76,11 +76,15 @@ test("a keyspace can be handed over and back", () =>
 
 test("the placement can be changed and changed back", () =>
     open(async (page) => {
+        await request(here, "POST", "/v1/call/default", { commands: [["SINTER", "a", "b"]] });
         await button(page, "Change placement of default").click();
         const dialog = page.getByRole("dialog");
         await dialog.getByLabel("Consistent hashing").check();
         await dialog.getByLabel("Replication factor").fill("2");
         await dialog.getByText("each key has 2 copies").waitFor();
+        await dialog.getByText(/will fail with CROSSSLOT: .*SINTER \(1\)/).waitFor();
+        await button(dialog, "Apply").click();
+        await dialog.getByLabel("Shard the keyspace anyway").check();
         await button(dialog, "Apply").click();
         await card(page, "default").getByText("2 of 2 copies in sync").waitFor();
         await button(page, "Change placement of default").click();

@@ -68,7 +68,7 @@ class RedisClusterCase(cluster.ClusterTest):
         return typing.cast(list[Route], cluster.wait_for(f"all name {owners} owners", agreed))
 
     def choose_primaries(self, primaries: str) -> None:
-        self.cluster.succeed("keyspaces", "change", "default", "--strategy", "full", "--primaries", primaries)
+        self.cluster.succeed("keyspaces", "change", "default", "--strategy", "full", "--primaries", primaries, "--yes")
 
     def new_cluster_client(self) -> redis.cluster.RedisCluster:
         client = redis.cluster.RedisCluster(

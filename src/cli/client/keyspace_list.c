@@ -27,6 +27,8 @@ static struct copies copies_of(const json_t *object)
 {
     return (struct copies){.wanted = members_number(object, "copies"),
                            .held = members_number(object, "copies_held"),
+                           .cross_slot_calls =
+                               members_number(json_object_get(object, "cross_slot"), "calls"),
                            .moves_left = members_number(object, "moves_left")};
 }
 
@@ -50,6 +52,10 @@ void copies_print(const struct copies *copies)
         printf("%s\n", text);
     if (copies->moves_left > 0)
         printf("the move is still running: 'brusio nodes' shows its progress\n");
+    if (copies->cross_slot_calls > 0)
+        printf("commands with keys in several slots now fail with CROSSSLOT; the last day had "
+               "%" PRIu64 "\n",
+               copies->cross_slot_calls);
 }
 
 void copies_add_json(const struct copies *copies, json_t *object)
@@ -59,6 +65,8 @@ void copies_add_json(const struct copies *copies, json_t *object)
     json_object_set_new(object, "copies", json_integer((json_int_t)copies->wanted));
     json_object_set_new(object, "copies_held", json_integer((json_int_t)copies->held));
     json_object_set_new(object, "moves_left", json_integer((json_int_t)copies->moves_left));
+    if (copies->cross_slot_calls > 0)
+        members_put_number(object, "cross_slot_calls", copies->cross_slot_calls);
 }
 
 static bool has_selectable_id(const json_t *all, uint32_t id)
@@ -299,6 +307,17 @@ enum err keyspace_change(struct client *client, const char *name,
     if (e == ERR_OK)
         e = ask_for_copies(client, METHOD_PATCH, (const char *)path.bytes, body, copies, detail);
     json_decref(body);
+    buf_release(&path);
+    return e;
+}
+
+enum err keyspace_cross_slot(struct client *client, const char *name, json_t **report,
+                             struct errmsg *detail)
+{
+    struct buf path;
+    enum err e = make_path(&path, "/v1/cluster/cross-slot?keyspace=", name, "", detail);
+    if (e == ERR_OK)
+        e = client_ask_json(client, METHOD_GET, (const char *)path.bytes, NULL, report, detail);
     buf_release(&path);
     return e;
 }

@@ -19,7 +19,8 @@ enum {
 struct copies {
     uint64_t wanted;
     uint64_t held;
-    uint64_t moves_left; // after a change: slot copies that are not in sync yet
+    uint64_t cross_slot_calls; // after a change: recent commands of a kind that now fails
+    uint64_t moves_left;       // after a change: slot copies that are not in sync yet
 };
 
 struct keyspace_entry {
@@ -117,6 +118,10 @@ WARN_UNUSED enum err keyspace_create(struct client *client, const char *name,
 WARN_UNUSED enum err keyspace_change(struct client *client, const char *name,
                                      const struct keyspace_settings *settings,
                                      struct copies *copies, struct errmsg *detail);
+// Fetches the commands of the last day that need the keyspace to have one primary. The caller owns
+// `*report`, the response of /v1/cluster/cross-slot.
+WARN_UNUSED enum err keyspace_cross_slot(struct client *client, const char *name, json_t **report,
+                                         struct errmsg *detail);
 // Predicts a regrouping. The caller owns `*plan`, the response of /v1/cluster/plan.
 WARN_UNUSED enum err keyspace_plan_regroup(struct client *client, const char *name, json_t **plan,
                                            struct errmsg *detail);

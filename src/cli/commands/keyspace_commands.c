@@ -232,13 +232,73 @@ enum exit_code keyspaces_create_command(struct session *session)
     return finish(session, e, "created", &copies, &detail);
 }
 
+static bool spreads_primaries(const struct options *options)
+{
+    const char *strategy = options->text[OPTION_STRATEGY];
+    const char *primaries = options->text[OPTION_PRIMARIES];
+    return (strategy != NULL && strcmp(strategy, "consistent") == 0) ||
+           (primaries != NULL && strcmp(primaries, "spread") == 0);
+}
+
+static void describe_cross_slot(struct buf *out, json_t *report)
+{
+    const char *separator = ": ";
+    const char *name;
+    json_t *calls;
+    buf_append_format(out, "in the last day, these commands had keys in several slots, and will "
+                           "fail with CROSSSLOT");
+    json_object_foreach(json_object_get(report, "commands"), name, calls)
+    {
+        buf_append_format(out, "%s%s (%" JSON_INTEGER_FORMAT ")", separator, name,
+                          json_integer_value(calls));
+        separator = ", ";
+    }
+}
+
+// Returns EXIT_CODE_OK if the change may proceed. A server of the previous release does not count
+// commands, and the change itself reports a keyspace that is missing or optimistic.
+static enum exit_code confirm_sharding(struct session *session)
+{
+    struct errmsg detail = {0};
+    json_t *report = NULL;
+    enum err e = keyspace_cross_slot(&session->client, session->words[0], &report, &detail);
+    bool is_confirmed = options_have(&session->options, OPTION_YES);
+    if (e != ERR_OK)
+        return e == ERR_NOT_FOUND || e == ERR_INVALID || e == ERR_ILLEGAL || is_confirmed
+                   ? EXIT_CODE_OK
+                   : session_fail(session, e, &detail);
+    enum exit_code code = EXIT_CODE_OK;
+    struct buf text;
+    buf_init(&text, SIZE_MAX);
+    describe_cross_slot(&text, report);
+    if (json_array_size(json_object_get(report, "missing")) > 0 && !session->output.json)
+        fputs("brusio: some members have not reported which commands their clients send\n", stderr);
+    bool breaks_commands = members_number(report, "calls") > 0;
+    if (breaks_commands && !is_confirmed && !session_asks(session)) {
+        code = session_usage(session, "%.*s; give their keys a common hash tag, or pass --yes",
+                             (int)text.length, (const char *)text.bytes);
+    } else if (breaks_commands && !session->output.json) {
+        fprintf(stderr, "brusio: %.*s\n", (int)text.length, (const char *)text.bytes);
+        if (!session_confirm(session, "shard keyspace %s anyway?", session->words[0]))
+            code = EXIT_CODE_FAILED;
+    }
+    buf_release(&text);
+    json_decref(report);
+    return code;
+}
+
 enum exit_code keyspaces_change_command(struct session *session)
 {
     struct errmsg detail = {0};
     struct copies copies = {0};
-    if ((session->options.given & ~(OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_JSON))) == 0)
+    if ((session->options.given &
+         ~(OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_JSON) | OPTION_BIT(OPTION_YES))) == 0)
         return session_usage(
             session, "nothing to change: use an option such as --strategy or --min-in-sync");
+    enum exit_code code =
+        spreads_primaries(&session->options) ? confirm_sharding(session) : EXIT_CODE_OK;
+    if (code != EXIT_CODE_OK)
+        return code;
     struct keyspace_settings settings = settings_of(session);
     enum err e = keyspace_change(&session->client, session->words[0], &settings, &copies, &detail);
     json_decref(settings.options);

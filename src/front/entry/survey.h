@@ -9,10 +9,18 @@
 //   SURVEY_COMMANDS   two RESP arrays: the entries of SLOWLOG GET, and for each command its name,
 //                     calls, failed calls and microseconds
 //   SURVEY_CLIENTS    the lines of CLIENT LIST that the caller's token may see
+//   SURVEY_CROSS_SLOT the number of entries, and for each a database number, a length-prefixed
+//                     command name and its calls in the last day (front/resp/stats/cross_slot.h)
 #ifndef BRUSIO_FRONT_ENTRY_SURVEY_H
 #define BRUSIO_FRONT_ENTRY_SURVEY_H
 
 // The numbers are sent between nodes.
-enum survey_topic { SURVEY_NONE, SURVEY_HISTORY, SURVEY_COMMANDS, SURVEY_CLIENTS };
+enum survey_topic {
+    SURVEY_NONE,
+    SURVEY_HISTORY,
+    SURVEY_COMMANDS,
+    SURVEY_CLIENTS,
+    SURVEY_CROSS_SLOT
+};
 
 #endif

@@ -378,10 +378,12 @@ static const struct command keyspaces[] = {
      .operands = "NAME",
      .summary = "change a keyspace's settings",
      .detail = "An optimistic keyspace can change only its database number. That option cannot\n"
-               "be combined with others, and also affects the clients that are connected.",
+               "be combined with others, and also affects the clients that are connected.\n"
+               "Before it gives a keyspace several primaries, it asks for confirmation if\n"
+               "commands of the last day had keys in several slots.",
      .examples = "brusio keyspaces change orders --min-in-sync 3\n"
                  "brusio keyspaces change cache --size-limit 2GiB --eviction allkeys-lru",
-     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_DATABASE) | BITS_STRONG,
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_DATABASE) | BITS_STRONG | OPTION_BIT(OPTION_YES),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

@@ -1,4 +1,5 @@
 // Where the keys of keyspace `default` are, and how that is chosen.
+#include "front/http/admin/cross_slot_survey.h"
 #include "front/http/admin/replica_counts.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/node_json.h"
@@ -7,7 +8,10 @@
 #include "front/http/server/target.h"
 #include "json/members.h"
 
-static void answer_strategy(struct exchange *exchange)
+#include <inttypes.h>
+
+// Takes over `cross_slot`, which is NULL if the keyspace has one primary.
+static void answer_strategy(struct exchange *exchange, json_t *cross_slot)
 {
     const struct change *change = &exchange->change;
     const struct map_keyspace *keyspace =
@@ -19,6 +23,14 @@ static void answer_strategy(struct exchange *exchange)
     replica_counts_append_text(&text, keyspace);
     json_t *answer = exchange_success();
     placement_report_move(keyspace, answer, &text);
+    if (members_number(cross_slot, "calls") > 0) {
+        buf_append_format(&text,
+                          "; commands with keys in several slots now fail with CROSSSLOT, and the "
+                          "last day had %" PRIu64,
+                          members_number(cross_slot, "calls"));
+        members_put(answer, "cross_slot", json_incref(cross_slot));
+    }
+    json_decref(cross_slot);
     members_put(answer, "message", members_new_string("", buf_slice(&text)));
     members_put(answer, "strategy", json_string(name));
     members_put_number(answer, "replication_factor", change->replication_factor);
@@ -27,12 +39,22 @@ static void answer_strategy(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
+static void survey_and_answer(struct exchange *exchange)
+{
+    uint32_t id = exchange->change.keyspace;
+    if (keyspace_has_one_primary(
+            &cluster_map_keyspace(host_map(exchange->front->host), id)->keyspace))
+        answer_strategy(exchange, NULL);
+    else
+        cross_slot_survey(exchange, id, answer_strategy);
+}
+
 static void respond_strategy(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else
-        placement_wait(exchange, answer_strategy);
+        placement_wait(exchange, survey_and_answer);
 }
 
 void handle_set_strategy(struct exchange *exchange)

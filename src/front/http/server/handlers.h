@@ -44,6 +44,7 @@ void handle_history(struct exchange *exchange);
 void handle_cluster_history(struct exchange *exchange);
 void handle_cluster_commands(struct exchange *exchange);
 void handle_cluster_clients(struct exchange *exchange);
+void handle_cluster_cross_slot(struct exchange *exchange);
 
 // cluster_plan.c: what a change would do.
 void handle_cluster_join(struct exchange *exchange);

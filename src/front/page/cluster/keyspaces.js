@@ -2,8 +2,8 @@
 // keyspace.
 /** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
-import { request, useResource } from "../base/api.js";
-import { count } from "../base/format.js";
+import { request, useResource, withQuery } from "../base/api.js";
+import { count, exact } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { HandoverButton } from "./handover.js";
 import { ConfirmPlan } from "./plan.js";
@@ -51,6 +51,24 @@ function KeyspaceCard({ keyspace, nodes, sizes, onEdit }) {
 
 const REPLICATION_FACTOR_MAX = 3;
 
+/**
+ * Names the recent commands that sharding would break. Its checkbox keeps the form from being submitted unconfirmed.
+ * @param {{name: string}} props
+ */
+function CrossSlotWarning({ name }) {
+    /** @type {Resource<{calls: number, commands: Record<string, number>}>} */
+    const { value, error } = useResource(withQuery("/v1/cluster/cross-slot", { keyspace: name }));
+    if (value?.calls === 0) return null;
+    const commands = Object.entries(value?.commands ?? {}).map(([command, calls]) => `${command.toUpperCase()} (${exact(calls)})`);
+    const text = value
+        ? `In the last day, these commands had keys in several slots, and will fail with CROSSSLOT: ${commands.join(", ")}.`
+        : error
+          ? "The recent commands could not be checked. Those with keys in several slots will fail with CROSSSLOT."
+          : "Looking for recent commands with keys in several slots…";
+    return html`<p class="warning">${text}</p>
+        <label><input type="checkbox" required /> Shard the keyspace anyway</label>`;
+}
+
 /** @param {{name: string, onClose: () => void}} props */
 function PlacementDialog({ name, onClose }) {
     const path = `/v1/keyspaces/${encodeURIComponent(name)}`;
@@ -77,6 +95,7 @@ function PlacementDialog({ name, onClose }) {
             html`<label>Replication factor <input type="number" min="1" max=${Math.max(REPLICATION_FACTOR_MAX, copies)} required value=${factor}
                 onInput=${(event) => setEdits({ ...edits, replication_factor: event.currentTarget.valueAsNumber || 1 })} /></label>`
         }
+        ${strategy === "consistent" && value.keyspace.strategy === "full" && html`<${CrossSlotWarning} name=${name} />`}
     <//>`;
 }
 

@@ -10,6 +10,7 @@
 
 #include "core/command/command.h"
 #include "front/resp/connection/client.h"
+#include "front/resp/stats/cross_slot.h"
 #include "front/resp/stats/latencies.h"
 
 #define STATS_SLOTS 1024
@@ -46,7 +47,8 @@ struct stats {
     uint64_t misses;
     uint64_t expired_before; // the node's count of expired keys at the last CONFIG RESETSTAT
     uint64_t evicted_before;
-    uint64_t clock_us; // the last reading of the clock
+    struct cross_slot_counts cross_slot; // CONFIG RESETSTAT keeps these
+    uint64_t clock_us;                   // the last reading of the clock
 };
 
 // Measures one client's current command or batch.
@@ -62,6 +64,7 @@ struct command_meter {
     uint64_t unshared_us;
     // The duration of the batch's last request, while that request's last result is delivered.
     uint64_t request_us;
+    struct cross_slot_state cross_slot;
 };
 
 struct batched_call {
