@@ -246,11 +246,14 @@ static void choose_channel_scope(struct acl_state *state, struct permit *permit)
 }
 
 // The role is the lowest one that has all allowed commands. A token with a prefix cannot be an
-// administrator, because administrators see and change the keys of others.
+// administrator, because administrators see and change the keys of others. Many users have CLIENT
+// KILL only as a part of "+@connection", and a lower role confines it to their own connections.
 static void choose_role(struct acl_state *state, struct permit *permit)
 {
     const struct command_set *denied = &state->denied;
-    bool administers = acl_commands_allow_any(denied, "admin");
+    struct command_set beyond_connections = *denied;
+    deny_by_rules(&beyond_connections, "-@connection");
+    bool administers = acl_commands_allow_any(&beyond_connections, "admin");
     bool writes = acl_commands_allow_any(denied, "write") ||
                   !acl_commands_deny(denied, "publish") || !acl_commands_deny(denied, "spublish") ||
                   !acl_commands_deny(denied, "script|flush");
@@ -264,8 +267,10 @@ static void choose_role(struct acl_state *state, struct permit *permit)
 static void choose_login(struct acl_state *state, struct slice name, struct permit *permit)
 {
     bool is_default = slice_equal(name, slice_of_text(PERMIT_DEFAULT_NAME));
+    // A rule that could not be read may have been the password.
+    bool has_password = state->password_count > 0 || state->user->gaps[ACL_GAP_USER][0] != '\0';
     state->user->has_login =
-        state->is_on && (state->password_count > 0 || (state->needs_no_password && !is_default));
+        state->is_on && (has_password || (state->needs_no_password && !is_default));
     state->user->is_open = state->is_on && state->needs_no_password;
     if (state->password_count > ACL_PASSWORDS_MAX)
         note_gap(state->user, ACL_GAP_USER, slice_of_text("(more than 4 passwords)"));

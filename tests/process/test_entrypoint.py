@@ -154,6 +154,38 @@ class Entrypoint(unittest.TestCase):
             client.save()
         return (self.volume / "dump.rdb").read_bytes()
 
+    def test_users_become_tokens_that_follow_the_configuration(self) -> None:
+        def logs_in(name: str | None, password: str | None) -> bool:
+            with redis.Redis(self.network.hosts()[0], username=name, password=password) as client:
+                try:
+                    return client.get("shop:a") is None
+                except redis.RedisError:
+                    return False
+        users = self.volume / "users.acl"
+        users.write_text("user default off\nuser shop on >first ~shop:* +@read\nuser former on nopass ~* +get\n")
+        self.spawn("redis-server --requirepass unused --aclfile users.acl", TAG)
+
+        def answers() -> bool:
+            with redis.Redis(self.network.hosts()[0], username="shop", password="first") as client:
+                try:
+                    return client.dbsize() == 0
+                except redis.RedisError as error:
+                    self.assertNotIn("invalid username-password", str(error))
+                    return False
+        cluster.wait_for("the node serves", answers)
+        self.assertEqual([logs_in("former", "any"), logs_in(None, None), logs_in(None, "unused")], [True, False, False])
+        kill_container(self.container)
+        users.write_text("user default on >root ~shop:* +get\nuser shop on >second ~shop:* +@read\n")
+        self.spawn("redis-server --aclfile users.acl", TAG)
+        cluster.wait_for("the users are updated", lambda: "the tokens now match" in self.log())
+        logins = ((None, "root"), ("shop", "second"), ("shop", "first"), ("former", "any"), (None, None))
+        self.assertEqual([logs_in(*login) for login in logins], [True, True, False, False, False])
+        kill_container(self.container)
+        users.write_text("user shop on >second ~a:* ~b:* +@read\n")
+        self.spawn("redis-server --aclfile users.acl", TAG)
+        self.assertEqual(self.container.wait(cluster.COMMAND_SECONDS), 2)
+        self.assertIn("no token can express '~a:* ~b:*' of the user 'shop'", self.log())
+
     def test_the_services_of_popular_applications(self) -> None:
         for name, (command, variables, has_volume, password, settings) in SERVICES.items():
             with self.subTest(name):

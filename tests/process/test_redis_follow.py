@@ -27,11 +27,12 @@ REWRITTEN = ["SPOP set 3", "INCRBYFLOAT float 0.1", "HINCRBYFLOAT hash float 1.5
 
 class SourceTest(test_redis.RedisTest):
     NODES = 1
+    SOURCE_OPTIONS: tuple[str, ...] = ()
     cluster: cluster.Cluster
 
     def setUp(self) -> None:
         scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="brusio-redis-"))
-        self.server = redis_servers.start(self, scratch, "--enable-debug-command", "yes")
+        self.server = redis_servers.start(self, scratch, "--enable-debug-command", "yes", *self.SOURCE_OPTIONS)
         self.source_port = self.server.port
         self.url = f"redis://127.0.0.1:{self.source_port}"
         self.source, self.target = self.clients(0)

@@ -101,6 +101,10 @@ class SourceTest(test_redis.RedisTest):
                         connection.sendall(b"-ERR This instance has cluster support disabled\r\n")
                     connection.sendall(b"\n$EOF:" + MARK + b"\r\n" + snapshot + MARK + b"\n")
                     connection.recv(1)
+                for _ in ("ACL LIST", "CONFIG GET"):
+                    with listener.accept()[0] as connection:
+                        while connection.recv(4096):
+                            connection.sendall(b"-ERR unknown command\r\n")
             threading.Thread(target=act_like_redis_7_0_0, daemon=True).start()
             self.assertEqual(self.imported(f"redis://127.0.0.1:{listener.getsockname()[1]}"), [])
 
@@ -109,9 +113,9 @@ class SourceTest(test_redis.RedisTest):
         client = self.connect(server)
         client.execute_command("ACL", "SETUSER", "replica", "on", ">secret", "+psync", "+replconf", "+ping")
         url = f"valkey://replica:secret@127.0.0.1:{server.port}"
-        self.assertEqual(self.imported(url, "--ignore", "unknown_shards"), ["unknown_shards"])
+        self.assertEqual(self.imported(url, "--ignore", "unknown_shards"), ["unknown_shards", "unknown_users"])
         client.execute_command("ACL", "SETUSER", "replica", "+cluster|nodes")
-        self.assertEqual(self.imported(url), [])
+        self.assertEqual(self.imported(url), ["unknown_users"])
         client.execute_command("ACL", "SETUSER", "replica", "+info", "+scan")
         self.assertIn("compared 100 keys", self.cluster.succeed("import", url, "--compare").output)
 

@@ -2,16 +2,35 @@
 
 import unittest
 
+import redis  # type: ignore[import]
+
 import cluster
 import task_pages
 import test_redis_follow
 from test_redis_migration import contents, library
 
 
+USERS = {"shop": "~shop:* &orders +@all -@dangerous", "jobs": "~* &* +@all -@admin",
+         "reports": "~* +@read +@connection"}
+
+
 class TaskPages(test_redis_follow.SourceTest):
+    SOURCE_OPTIONS = ("--databases", "64")
+
+    def check_applications(self, port: int) -> None:
+        for name in USERS:
+            with redis.Redis(port=port, username=name, password=f"{name}-password", single_connection_client=True) as client:
+                for number in range(3, 40):
+                    client.select(number)
+                    self.assertEqual(client.get("shop:database"), b"%d" % number)
+
     def test_migration(self) -> None:
+        for name, rules in USERS.items():
+            self.source.execute_command(f"ACL SETUSER {name} on >{name}-password {rules}")
+        for number in range(3, 40):
+            self.clients(number)[0].set("shop:database", number)
         self.source.execute_command("ACL SETUSER mover on >secret +psync +replconf "
-                                    "+info +select +@read +function|dump ~*")
+                                    "+info +select +@read +function|dump +acl|list ~*")
         page = task_pages.Page(self, "docs/redis/migration.md", self.cluster,
                                self.url.replace("//", "//mover:secret@"))
         self.source.execute_command("CONFIG", "SET", "maxmemory", "200mb", "maxmemory-policy", "allkeys-lru")
@@ -25,6 +44,7 @@ class TaskPages(test_redis_follow.SourceTest):
         follower.await_output(" 0 bytes behind, 1 commands")
         follower.finish_following().check_output()
         page.check("Switching")
+        self.check_applications(self.port(1))
 
         self.source.execute_command("ACL SETUSER mover -psync -replconf")
         self.source.incr("orders")
@@ -38,6 +58,7 @@ class TaskPages(test_redis_follow.SourceTest):
         self.target.execute_command("FUNCTION", "LOAD", library("new"))
         page.environment["REDIS_URL"] = self.url
         page.check("Moving back to Redis")
+        self.check_applications(self.source_port)
         self.assertEqual((contents(self.source), old_jobs.dbsize()), (contents(self.target), 0))
         self.assertEqual((self.source.execute_command("FCALL", "new", 0), page.sections), (1, {}))
 

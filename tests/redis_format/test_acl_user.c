@@ -70,7 +70,7 @@ TEST(test_acl_user__the_usual_rules_give_the_lowest_role_that_suffices)
     assert_true(denies("keys") && denies("config|set") && denies("a-later-command"));
     assert_false(denies("info") || denies("eval"));
     assert_true(user.permit.has_only_pubsub && user.permit.has_scripts);
-    parse("on >secret ~* +@read +client -client|kill -@admin");
+    parse("on >secret ~* +@read +client -client|kill");
     assert_int_equal(user.permit.role, ROLE_READ);
     assert_true(denies("ping") && denies("client|kill") && !denies("client|id"));
     parse("on >secret ~shop:* ~shop:carts:* &orders &news.* +@all");

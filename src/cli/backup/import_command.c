@@ -11,6 +11,7 @@
 #include "cli/backup/import_compare.h"
 #include "cli/backup/import_replay.h"
 #include "cli/backup/import_survey.h"
+#include "cli/backup/import_users.h"
 #include "cli/backup/sorted_batch.h"
 #include "cli/client/redis_url.h"
 #include "cli/keyfile/aof_reader.h"
@@ -36,6 +37,7 @@ enum { MESSAGE_BYTES_MAX = 512, INPUT_STEP_BYTES = 64 << 10 };
 struct lasting_state {
     struct import_databases databases;
     struct import_functions functions;
+    struct import_users users;
     uint64_t ignored; // the kinds of warnings that --ignore names
 };
 
@@ -46,6 +48,7 @@ struct import {
     bool dry_run;
     bool follows;
     bool compares;
+    bool takes_only_users;
 
     FILE *file;
     FILE *copy;     // a temporary copy of non-seekable input, such as a pipe; otherwise NULL
@@ -57,6 +60,7 @@ struct import {
     struct redis_snapshot source;       // describes a download, and has the defaults for a file
     struct import_databases *databases; // borrowed
     struct import_functions *functions; // borrowed
+    struct import_users *users;         // borrowed
     struct follower follower;
     struct append_only log; // if it has parts, the first one owns `file`
     uint64_t logged_commands;
@@ -597,6 +601,8 @@ static void print_import_json(const struct import *import, const char *status, s
     members_put(object, "warnings", warnings);
     if (import->is_snapshot || is_append_only(import))
         members_put(object, "databases", import_databases_json(import->databases));
+    if (import->users->count > 0 && !import->is_refused)
+        members_put(object, "users", import_users_json(import->users));
     if (applies_commands(import))
         members_put_number(object, "commands", import->follower.commands);
     if (counts_differences(import) || import->is_refused)
@@ -629,8 +635,9 @@ static void print_refusal(const struct import *import)
     const char *separator = " ";
     uint64_t printed = 0;
     fprintf(stderr,
-            "brusio: no keys were imported, because data would be lost or differ from the source; "
-            "remove the causes, or accept them with --ignore");
+            "brusio: no %s were imported, because data would be lost or differ from the source; "
+            "remove the causes, or accept them with --ignore",
+            import->takes_only_users ? "users" : "keys");
     for (size_t i = 0; i < report->count; i++) {
         const struct key_warning *warning = &report->warnings[i];
         if (!is_difference(import, warning) || (printed >> warning->kind & 1) != 0)
@@ -658,11 +665,14 @@ static void print_import_text(const struct import *import)
     for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
         if (import->databases->keyspaces[number] != NULL)
             printf("database %u -> keyspace '%s'\n", number, import->databases->keyspaces[number]);
-    printf("%s %" PRIu64 " key%s",
+    size_t user_count = import_users_print(import->users);
+    if (import->takes_only_users)
+        written = user_count;
+    printf("%s %" PRIu64 " %s%s",
            import->compares  ? "compared"
            : import->dry_run ? "would import"
                              : "imported",
-           written, written == 1 ? "" : "s");
+           written, import->takes_only_users ? "user" : "key", written == 1 ? "" : "s");
     if (import->compares || differences > 0)
         printf(", and found %" PRIu64 " difference%s", differences, differences == 1 ? "" : "s");
     if (import->follower.commands > 0)
@@ -715,6 +725,9 @@ static enum err survey_source(struct import *import, struct errmsg *detail)
         if (import->databases->keyspaces[number] != NULL)
             error =
                 import_survey(client, import->databases->keyspaces[number], info, report, detail);
+    const char *source = import->session->words[0];
+    if (error == ERR_OK && redis_url_is_url(source) && !import->databases->takes_one)
+        import_survey_databases(client, source, import->databases, report);
     return error == ERR_FORBIDDEN || error == ERR_INVALID ? ERR_OK : error;
 }
 
@@ -744,16 +757,42 @@ static enum err prepare_functions(struct import *import, struct errmsg *detail)
                                            detail);
 }
 
+// A token covers all databases, so the import of a single one leaves the users out.
+static enum err plan_users(struct import *import, struct errmsg *detail)
+{
+    struct key_report *report = &import->early_warnings;
+    enum err error = ERR_OK;
+    const char *source = import->session->words[0];
+    if (redis_url_is_url(source)) {
+        import_users_release(import->users);
+        error = import_users_fetch(import->users, source, report, detail);
+    }
+    if (!import->takes_only_users &&
+        (import->source.database >= 0 || options_have(&import->session->options, OPTION_KEYSPACE)))
+        import_users_omit(import->users, report);
+    return error == ERR_OK ? import_users_plan(import->users, import->session, report, detail)
+                           : error;
+}
+
+static enum err apply_users(struct import *import, struct errmsg *detail)
+{
+    return import->dry_run || import->compares || must_refuse(import)
+               ? ERR_OK
+               : import_users_apply(import->users, &import->session->client, detail);
+}
+
 static enum err prepare_databases(struct import *import, struct errmsg *detail)
 {
     struct errmsg reason = {""};
     import->databases->gets_commands = applies_commands(import);
     warn_of_source(import);
+    enum err error = plan_users(import, &reason);
     // An import that will be refused continues as a dry run, to report all its causes at once.
     if (must_refuse(import))
         import->session->options.given |= OPTION_BIT(OPTION_DRY_RUN);
-    enum err error = import_databases_prepare(import->databases, import->session,
-                                              import->source.database, &reason);
+    if (error == ERR_OK)
+        error = import_databases_prepare(import->databases, import->session,
+                                         import->source.database, &reason);
     if (error == ERR_OK)
         error = import_databases_warn(import->databases, import->session, &import->early_warnings,
                                       &reason);
@@ -763,6 +802,8 @@ static enum err prepare_databases(struct import *import, struct errmsg *detail)
         error = prepare_functions(import, &reason);
     if (error == ERR_OK)
         print_warnings(import, &import->early_warnings, 0);
+    if (error == ERR_OK)
+        error = apply_users(import, &reason);
     if (error == ERR_OK && !import->dry_run && !applies_commands(import) && !must_refuse(import))
         error = import_databases_flush(import->databases, &import->session->client, &reason);
     return error == ERR_OK
@@ -823,6 +864,17 @@ static void refuse_import(struct import *import)
     import->reader.report.is_of_snapshot = true;
 }
 
+static enum err run_for_users(struct import *import, struct errmsg *detail)
+{
+    enum err error = plan_users(import, detail);
+    if (error != ERR_OK)
+        return error;
+    print_warnings(import, &import->early_warnings, 0);
+    import->reader.report = import->early_warnings;
+    import->is_refused = must_refuse(import);
+    return apply_users(import, detail);
+}
+
 static enum err run(struct import *import, struct errmsg *detail)
 {
     enum err error = open_input(import, detail);
@@ -858,6 +910,8 @@ static bool import_once(struct session *session, struct lasting_state *state, en
                             .source = {.count = 1, .database = -1},
                             .databases = &state->databases,
                             .functions = &state->functions,
+                            .users = &state->users,
+                            .takes_only_users = options_have(&session->options, OPTION_USERS),
                             .ignored = state->ignored,
                             .if_absent = options_have(&session->options, OPTION_IF_ABSENT),
                             .dry_run = options_have(&session->options, OPTION_DRY_RUN),
@@ -866,7 +920,8 @@ static bool import_once(struct session *session, struct lasting_state *state, en
     import.source.prefers_scan = import.compares;
     buf_init(&import.source.info, SIZE_MAX);
     buf_init(&import.probe, SIZE_MAX);
-    enum err error = run(&import, &detail);
+    enum err error =
+        import.takes_only_users ? run_for_users(&import, &detail) : run(&import, &detail);
     redis_replica_close(import.follower.replica);
     repeated_keys_release(&import.repeated);
     buf_release(&import.probe);
@@ -884,10 +939,9 @@ static bool import_once(struct session *session, struct lasting_state *state, en
     return !import.follows || error != ERR_MISMATCH;
 }
 
-enum exit_code import_command(struct session *session)
+static enum exit_code import_with_state(struct session *session, struct lasting_state *state)
 {
     const struct options *options = &session->options;
-    struct lasting_state state = {0};
     enum exit_code code = EXIT_CODE_OK;
     bool follows = options_have(options, OPTION_FOLLOW);
     bool compares = options_have(options, OPTION_COMPARE);
@@ -898,14 +952,27 @@ enum exit_code import_command(struct session *session)
     if (follows && !redis_url_is_url(session->words[0]))
         return session_usage(session, "--follow needs a URL such as redis://localhost:6379");
     if (options_have(options, OPTION_IGNORE) &&
-        !key_warning_parse_differences(options->text[OPTION_IGNORE], &state.ignored))
+        !key_warning_parse_differences(options->text[OPTION_IGNORE], &state->ignored))
         return session_usage(session, "--ignore takes the codes that the warnings show in "
                                       "brackets, such as too_large,ignored_field");
+    if (options_have(options, OPTION_USERS) &&
+        (options->given & (OPTION_BIT(OPTION_FOLLOW) | OPTION_BIT(OPTION_KEYSPACE) |
+                           OPTION_BIT(OPTION_IF_ABSENT) | OPTION_BIT(OPTION_CHARSET))) != 0)
+        return session_usage(session, "an import of users takes none of --follow, --keyspace, "
+                                      "--if-absent and --charset");
     if (follows)
         follow_loop_catch_signal();
-    import_functions_init(&state.functions);
-    while (!import_once(session, &state, &code))
+    while (!import_once(session, state, &code))
         continue;
+    return code;
+}
+
+enum exit_code import_command(struct session *session, struct import_users users)
+{
+    struct lasting_state state = {.users = users};
+    import_functions_init(&state.functions);
+    enum exit_code code = import_with_state(session, &state);
+    import_users_release(&state.users);
     import_functions_release(&state.functions);
     import_databases_release(&state.databases);
     return code;

@@ -3,7 +3,9 @@
 #include "base/integer.h"
 #include "cli/client/call.h"
 #include "cli/client/redis_info.h"
+#include "cli/client/redis_link.h"
 #include "json/byte_keys.h"
+#include "model/database.h"
 #include "redis_format/resp.h"
 
 #include <inttypes.h>
@@ -77,4 +79,45 @@ enum err import_survey(struct client *client, const char *keyspace, struct slice
     answer_release(&answer);
     buf_release(&questions);
     return error;
+}
+
+// Returns 0 if the server does not tell.
+static uint64_t ask_database_count(const char *url)
+{
+    struct errmsg ignored;
+    struct redis_url parsed;
+    struct redis_link link = {.url = &parsed, .detail = &ignored};
+    struct slice reply;
+    uint64_t count = 0;
+    if (redis_url_parse(url, &parsed, &ignored) == ERR_OK && redis_link_open(&link) == ERR_OK &&
+        redis_link_ask(&link, (const char *const[]){"CONFIG", "GET", "databases"}, 3, &reply) ==
+            ERR_OK &&
+        resp_next(&reply).count == 2) {
+        (void)resp_next(&reply);
+        if (!integer_read_unsigned(resp_next(&reply).text, &count))
+            count = 0;
+    }
+    redis_link_close(&link);
+    redis_url_release(&parsed);
+    return count;
+}
+
+void import_survey_databases(struct client *client, const char *url,
+                             const struct import_databases *databases, struct key_report *report)
+{
+    char text[KEY_WARNING_FIELD_BYTES];
+    struct errmsg ignored;
+    uint64_t count = ask_database_count(url);
+    // An imported database can be selected in any case, so this tries the highest of the others.
+    uint64_t end = count < RDB_DATABASES_MAX ? count : RDB_DATABASES_MAX;
+    while (end > DATABASES_DEFAULT && databases->keyspaces[end - 1] != NULL)
+        end--;
+    if (end <= DATABASES_DEFAULT)
+        return;
+    snprintf(text, sizeof text, "%" PRIu64, end - 1);
+    const struct slice select[] = {slice_of_text("SELECT"), slice_of_text(text)};
+    if (call_ask(client, KEYSPACE_DEFAULT, select, 2, NULL, &ignored) != ERR_INVALID)
+        return;
+    snprintf(text, sizeof text, "databases %" PRIu64, count);
+    key_report_key(report, KEY_WARNING_DATABASES, slice_of_text(text));
 }

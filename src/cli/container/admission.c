@@ -23,7 +23,8 @@ static bool tag_opens(const struct redis_service *service, const struct settings
                       bool may_be_open)
 {
     struct slice secret = redis_images_find_unread_secret();
-    if (service->password != NULL || settings_mention(settings, SETTING_REDIS_PASSWORD_FILE) ||
+    if (service->password != NULL || service->needs_login ||
+        settings_mention(settings, SETTING_REDIS_PASSWORD_FILE) ||
         settings_mention(settings, SETTING_REDIS_NO_PASSWORD))
         return false;
     if (secret.length > 0)

@@ -33,6 +33,7 @@ struct entrypoint {
     struct redis_config config; // empty unless the command is one of Redis
     struct redis_service service;
     struct redis_record record;
+    struct user_records users;
     char **daemon; // owned with its words: the command line of brusiod, which ends with NULL
     size_t daemon_count;
     bool has_own_options; // the command has options of brusiod
@@ -428,6 +429,22 @@ static enum err prepare_volumes(struct entrypoint *entry, struct first_import *i
     return first_import_open(import, volumes->redis, volumes->files, detail);
 }
 
+static enum err prepare_users(struct entrypoint *entry, struct first_import *import,
+                              struct errmsg *detail)
+{
+    struct slice users = buf_slice(&entry->service.users);
+    if (!entry->is_supervised && users.length > 0)
+        return errmsg_set(detail, ERR_INVALID,
+                          "only a single node takes over the users of Redis by itself; remove "
+                          "them, and run 'brusio import --users FILE' once the cluster has formed");
+    if (!entry->is_supervised)
+        return ERR_OK;
+    enum err error = user_records_prepare(&entry->users, entry->volumes.home, users,
+                                          !volumes_is_used(entry->volumes.node), detail);
+    import->users_path = entry->users.is_pending ? entry->users.pending_path : NULL;
+    return error;
+}
+
 // The records come before the import, which creates the node.
 static enum err prepare_files(struct entrypoint *entry, const struct settings *settings,
                               struct errmsg *detail)
@@ -442,6 +459,8 @@ static enum err prepare_files(struct entrypoint *entry, const struct settings *s
         error = redis_record_open(&entry->record, volumes->files, volumes, detail);
     if (error == ERR_OK)
         error = add_admission(entry, settings, detail);
+    if (error == ERR_OK)
+        error = prepare_users(entry, &import, detail);
     describe_node(entry, settings, &import);
     if (error == ERR_OK)
         error = first_import_run(&import, volumes, entry->is_alone, detail);
@@ -533,7 +552,7 @@ static int run_node(struct entrypoint *entry, size_t count, char *const *command
     // The command may have a password, which `ps` would show for as long as this process runs.
     for (size_t i = 0; i < count; i++)
         explicit_bzero(command[i], strlen(command[i]));
-    return supervisor_run(entry->daemon, &entry->record, entry->service.time_limit,
+    return supervisor_run(entry->daemon, &entry->record, entry->service.time_limit, &entry->users,
                           entry->volumes.home);
 }
 

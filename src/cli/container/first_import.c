@@ -203,6 +203,17 @@ static enum err load_keys(const struct first_import *import, const char *cluster
                       import->path);
 }
 
+static enum err load_users(const char *path, const char *cluster, struct errmsg *detail)
+{
+    const char *const load[] = {"brusio", "--json",  "--dir", cluster,
+                                "import", "--users", path,    NULL};
+    json_t *result = run_brusio(load, STDIN_FILENO);
+    bool has_all = slice_equal(members_slice(result, "status"), slice_of_text("success"));
+    json_decref(result);
+    return has_all ? ERR_OK
+                   : errmsg_set(detail, ERR_INVALID, "cannot create tokens for the users of Redis");
+}
+
 static enum err fill_cluster(const struct first_import *import, const char *cluster,
                              struct errmsg *detail)
 {
@@ -211,8 +222,12 @@ static enum err fill_cluster(const struct first_import *import, const char *clus
     const char *const stop[] = {"brusio", "--json", "--dir", cluster, "cluster", "stop", NULL};
     if (!control_cluster(start))
         return errmsg_set(detail, ERR_UNAVAILABLE, "cannot start a temporary node for the import");
-    enum err error = load_keys(import, cluster, detail);
-    if (error == ERR_OK && import->limit_bytes > 0)
+    bool has_keys = !is_absent(import->open_errno);
+    enum err error =
+        import->users_path != NULL ? load_users(import->users_path, cluster, detail) : ERR_OK;
+    if (error == ERR_OK && has_keys)
+        error = load_keys(import, cluster, detail);
+    if (error == ERR_OK && has_keys && import->limit_bytes > 0)
         error = check_size_limit(import, cluster, detail);
     if (!control_cluster(stop))
         return errmsg_set(detail, ERR_UNAVAILABLE, "cannot stop the temporary node of the import");
@@ -225,7 +240,8 @@ static enum err import_redis_file(const struct first_import *import, const char 
     char cluster[FILE_PATH_BYTES_MAX];
     char filled[FILE_PATH_BYTES_MAX];
     struct loading_server *loading = loading_server_start(&import->loading);
-    log_line(LOG_INFO, "importing %s; Redis clients get LOADING meanwhile", import->path);
+    log_line(LOG_INFO, "importing %s; Redis clients get LOADING meanwhile",
+             is_absent(import->open_errno) ? "the users" : import->path);
     enum err error = file_path(cluster, detail, "%s.import", node);
     if (error == ERR_OK)
         error = file_path(filled, detail, "%s/node-1", cluster);
@@ -243,8 +259,11 @@ static enum err import_redis_file(const struct first_import *import, const char 
 enum err first_import_run(const struct first_import *import, const struct volumes *volumes,
                           bool is_alone, struct errmsg *detail)
 {
-    if (volumes_is_used(volumes->node) || is_absent(import->open_errno))
+    if (volumes_is_used(volumes->node))
         return ERR_OK;
+    if (is_absent(import->open_errno))
+        return import->users_path != NULL ? import_redis_file(import, volumes->node, detail)
+                                          : ERR_OK;
     if (import->open_errno != 0)
         return errmsg_set(detail, ERR_DENIED, "user %u cannot read %.300s: %s", (unsigned)geteuid(),
                           import->path, strerror(import->open_errno));

@@ -6,6 +6,7 @@
 //  2. A snapshot is never imported in place of an append-only file, which may have later writes.
 //  3. The files of Redis are only read.
 //  4. The import fails if a database exceeds its size limit, which would cause evictions.
+//  5. No client finds a new node without its users.
 #ifndef BRUSIO_CLI_CONTAINER_FIRST_IMPORT_H
 #define BRUSIO_CLI_CONTAINER_FIRST_IMPORT_H
 
@@ -24,7 +25,8 @@ struct first_import {
 
     // The caller sets these from the node's settings, before first_import_run.
     struct loading_config loading;
-    uint64_t limit_bytes; // of each database, or 0
+    uint64_t limit_bytes;   // of each database, or 0
+    const char *users_path; // borrowed: a file with the users of Redis, or NULL
 };
 
 // Looks at the files in `directory`. Call it before volumes_prepare, while the process may still be
@@ -33,8 +35,8 @@ WARN_UNUSED enum err first_import_open(struct first_import *import, const char *
                                        const struct redis_files *files, struct errmsg *detail);
 void first_import_release(struct first_import *import);
 
-// Imports the file if there is one and the node is new. A node that is not `alone`, but will
-// join others, cannot import.
+// Imports the file and the users, if there are any and the node is new. A node that is not `alone`,
+// but will join others, cannot import.
 WARN_UNUSED enum err first_import_run(const struct first_import *import,
                                       const struct volumes *volumes, bool is_alone,
                                       struct errmsg *detail);

@@ -82,6 +82,20 @@ static enum err resolve_path(const struct redis_config *config, const char *path
                : file_path(out, detail, "%s/%s", config->directory, path);
 }
 
+// In an ACL file, quotes and backslashes are ordinary characters of a password or a pattern.
+static enum err add_literal_words(struct redis_directive *directive, struct slice line,
+                                  struct errmsg *detail)
+{
+    enum err error = ERR_OK;
+    while (error == ERR_OK && words_remain(&line)) {
+        const uint8_t *space = memchr(line.bytes, ' ', line.length);
+        size_t length = space != NULL ? (size_t)(space - line.bytes) : line.length;
+        error = add_config_word(directive, slice_of(line.bytes, length), detail);
+        line = slice_of(line.bytes + length, line.length - length);
+    }
+    return error;
+}
+
 // NOLINTBEGIN(misc-no-recursion): files include others, and REDIS_FILES_MAX limits the depth.
 static enum err add_file(struct redis_config *config, const char *path, struct errmsg *detail)
 {
@@ -173,7 +187,9 @@ enum err redis_config_add_text(struct redis_config *config, struct slice text, c
         struct slice line = take_line(&text);
         if (line.length == 0 || line.bytes[0] == '#')
             continue;
-        if ((error = add_words(&directive, line, &why)) != ERR_OK)
+        error = config->is_in_acl_file ? add_literal_words(&directive, line, &why)
+                                       : add_words(&directive, line, &why);
+        if (error != ERR_OK)
             errmsg_set(detail, error, "%.200s, line %u: %.250s", path, number, why.text);
         else
             error = add_directive(config, &directive, detail);
@@ -189,7 +205,11 @@ enum err redis_config_finish(struct redis_config *config, struct errmsg *detail)
     if (config->acl_file[0] == '\0')
         return ERR_OK;
     enum err error = resolve_path(config, config->acl_file, path, detail);
-    return error == ERR_OK ? add_file(config, path, detail) : error;
+    config->is_in_acl_file = true;
+    if (error == ERR_OK)
+        error = add_file(config, path, detail);
+    config->is_in_acl_file = false;
+    return error;
 }
 
 // --- the command line

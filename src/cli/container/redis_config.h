@@ -25,6 +25,7 @@ struct redis_config {
     // Redis changes to each `dir` as soon as it reads it. Empty before the first one.
     char directory[FILE_PATH_BYTES_MAX];
     char acl_file[FILE_PATH_BYTES_MAX]; // the last `aclfile`, or empty
+    bool is_in_acl_file;                // that file is being read
 };
 
 void redis_config_release(struct redis_config *config);

@@ -7,6 +7,7 @@
 #include "base/secret_file.h"
 #include "base/sha256.h"
 #include "base/text.h"
+#include "cli/container/redis_users.h"
 #include "model/database.h"
 #include "settings/setting_table.h"
 
@@ -18,7 +19,7 @@
 enum {
     PORT_DEFAULT = 6379,
     PASSWORD_BYTES_MAX = 1000,
-    REFUSAL_BYTES = 100,
+    REFUSAL_BYTES = 240,
     TIME_LIMIT_MS_USUAL = 10 * 1000,
     TIME_LIMIT_MS_LONGEST = 10 * 60 * 1000
 };
@@ -33,6 +34,7 @@ struct translation {
     bool sets_address;
     bool syncs_rarely;
     const char *user_password;   // of the ACL user `default`
+    unsigned user_count;         // of those that become tokens
     struct buf disabled;         // command names, separated by commas
     char refusal[REFUSAL_BYTES]; // the text of the latest refusal, if it is not a constant
 };
@@ -132,34 +134,65 @@ static bool is_hash_of_password(const struct translation *translation, const cha
     return true;
 }
 
-// An unrestricted user `default` is the same as `requirepass`.
-static const char *take_user(struct translation *translation,
-                             const struct redis_directive *directive)
+// An unrestricted user `default` is the same as `requirepass`, if the node can read its password.
+// Sets `password` if the rules have it in clear text.
+static bool is_plain_default_user(const struct translation *translation,
+                                  const struct redis_directive *directive, const char **password)
 {
-    static const char refusal[] = "only an unrestricted user 'default' with one password in clear "
-                                  "text, or with none, is supported; " USE_TOKENS;
     bool is_enabled = false;
     bool has_keys = false;
     bool has_commands = false;
     size_t logins = 0;
-    if (directive->count == 0 || strcmp(directive->values[0], "default") != 0)
-        return refusal;
+    if (strcmp(directive->values[0], PERMIT_DEFAULT_NAME) != 0)
+        return false;
     for (size_t i = 1; i < directive->count; i++) {
         const char *word = directive->values[i];
-        if (word[0] == '>' && word[1] != '\0')
-            translation->user_password = word + 1;
+        if (word[0] == '>' && check_password(word + 1) == NULL)
+            *password = word + 1;
         else if (!is_hash_of_password(translation, word) &&
                  !is_choice(word, "alldbs|on|nopass|~*|allkeys|+@all|allcommands|&*|allchannels|"
                                   "sanitize-payload|skip-sanitize-payload"))
-            return refusal;
+            return false;
         logins += word[0] == '>' || word[0] == '#' || is_choice(word, "nopass");
         is_enabled |= is_choice(word, "on");
         has_keys |= is_choice(word, "~*|allkeys");
         has_commands |= is_choice(word, "+@all|allcommands");
     }
-    if (!is_enabled || !has_keys || !has_commands || logins != 1)
-        return refusal;
-    return translation->user_password != NULL ? check_password(translation->user_password) : NULL;
+    return is_enabled && has_keys && has_commands && logins == 1;
+}
+
+static const char *check_user(struct translation *translation, const struct acl_user *user)
+{
+    for (unsigned gap = ACL_GAP_COUNT; gap-- > 0 && user->has_login;) {
+        if (user->gaps[gap][0] == '\0')
+            continue;
+        snprintf(translation->refusal, sizeof translation->refusal,
+                 "no token can express '%s' of the user '%s'%s", user->gaps[gap], user->permit.name,
+                 gap == ACL_GAP_KEYS ? ", because a token has one key prefix, such as ~app:*" : "");
+        return translation->refusal;
+    }
+    if (user->is_open && !user->has_login)
+        return "the user 'default' cannot be restricted if it has 'nopass'; give it a password, or "
+               "'~* &* +@all'";
+    translation->user_count += user->has_login;
+    return translation->user_count > PERMITS_MAX ? "there can be at most 64 users" : NULL;
+}
+
+static const char *take_user(struct translation *translation,
+                             const struct redis_directive *directive)
+{
+    const char *password = NULL;
+    struct acl_user user;
+    if (directive->count == 0)
+        return "it needs a name";
+    if (is_plain_default_user(translation, directive, &password)) {
+        translation->user_password = password;
+        return NULL;
+    }
+    redis_users_parse(translation->config, directive, &user);
+    translation->service->needs_login |= strcmp(directive->values[0], PERMIT_DEFAULT_NAME) == 0;
+    redis_users_append(&translation->service->users, translation->config, directive);
+    return check_user(translation, &user);
 }
 
 static const char *take_protection(struct translation *translation, const char *value)
@@ -522,7 +555,8 @@ static const struct rule {
     {"proto-max-bulk-len", .refusal = USE_REQUEST_MEMORY, .usual = "512mb|536870912"},
     {"client-query-buffer-limit", .refusal = USE_REQUEST_MEMORY, .usual = "1gb|1073741824"},
     // These are the defaults of Redis 6 and 7. Neither affects the user `default`.
-    {"acl-pubsub-default", .refusal = USE_TOKENS, .usual = "allchannels|resetchannels"},
+    {"acl-pubsub-default", .refusal = "the value must be allchannels or resetchannels",
+     .usual = "allchannels|resetchannels"},
     {"tracking-table-max-keys", .refusal = "set it with CONFIG SET", .usual = "1000000"},
     {"cluster-enabled", .refusal = "set BRUSIOD_REDIS_CLUSTER instead", .usual = "no"},
     {"sentinel", .refusal = "set BRUSIOD_SENTINEL on the nodes instead"},
@@ -684,6 +718,8 @@ static void combine_directives(struct translation *translation)
         translation->syncs_rarely || (never_saves && !service->files.is_append_only);
     if (translation->user_password != NULL)
         service->password = translation->user_password;
+    if (service->needs_login)
+        service->password = NULL; // as in Redis, the user overrides `requirepass`
     service->has_no_port = port == 0;
     if (service->has_no_port && !has_socket(translation))
         note_refusal(service, "port", "port 0 needs 'unixsocket' or 'tls-port'");
@@ -705,6 +741,7 @@ void redis_service_translate(const struct redis_config *config, const char *dire
     *out = (struct redis_service){.files = redis_default_files};
     out->files.directory = directory;
     buf_init(&out->save_points, SIZE_MAX);
+    buf_init(&out->users, SIZE_MAX);
     buf_init(&out->ignored, SIZE_MAX);
     buf_init(&out->warnings, SIZE_MAX);
     buf_init(&out->refusals, SIZE_MAX);
@@ -718,6 +755,7 @@ void redis_service_translate(const struct redis_config *config, const char *dire
 void redis_service_release(struct redis_service *service)
 {
     buf_release(&service->save_points);
+    buf_release(&service->users);
     buf_release(&service->ignored);
     buf_release(&service->warnings);
     buf_release(&service->refusals);

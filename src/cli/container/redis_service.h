@@ -34,10 +34,12 @@ struct redis_service {
     const char *log_file;     // NULL for standard error
     bool sets_limit;          // maxmemory or its policy is given
     bool has_no_port;         // clients use only the Unix socket
+    bool needs_login;         // the user `default` is off, or becomes a token
     bool is_protected;        // without a password, Redis admits only local clients
     bool accepts_lost_second; // the directives ask for no more than one fsync per second
     bool sets_save_points;
     struct buf save_points; // such as "900 1 300 10"
+    struct buf users;       // the lines of the users that become tokens (redis_users_append)
     struct redis_files files;
     struct buf ignored;  // the names of such directives, separated by commas
     struct buf warnings; // one line for each directive that takes effect with a difference

@@ -72,7 +72,7 @@ static bool reap_children(pid_t node, int *status)
 }
 
 int supervisor_run(char *const *daemon, struct redis_record *record, const char *time_limit,
-                   const char *home)
+                   const struct user_records *users, const char *home)
 {
     static const int awaited[] = {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGQUIT};
     sigset_t signals;
@@ -93,6 +93,8 @@ int supervisor_run(char *const *daemon, struct redis_record *record, const char 
     }
     if (time_limit != NULL && fork_dependent(&signals) == 0)
         set_time_limit(time_limit, home);
+    if (users->is_pending && fork_dependent(&signals) == 0)
+        _exit(user_records_apply(users) ? EXIT_SUCCESS : EXIT_FAILURE);
     struct timespec interval = {.tv_nsec = FOLLOW_INTERVAL_NS};
     for (bool has_ended = false; !has_ended;) {
         int number = sigtimedwait(&signals, NULL, &interval);

@@ -6,11 +6,12 @@
 #define BRUSIO_CLI_CONTAINER_SUPERVISOR_H
 
 #include "cli/container/redis_record.h"
+#include "cli/container/user_records.h"
 
 // `daemon` is the command line of brusiod. `time_limit` is NULL, or is passed to `brusio
-// time-limit` once the node serves, unless a file in `home` records it as applied. Returns the
-// node's exit status, as a shell would report it.
+// time-limit` once the node serves, unless a file in `home` records it as applied. Pending `users`
+// are applied then too. Returns the node's exit status, as a shell would report it.
 int supervisor_run(char *const *daemon, struct redis_record *record, const char *time_limit,
-                   const char *home);
+                   const struct user_records *users, const char *home);
 
 #endif

@@ -117,7 +117,11 @@ const char *key_warning_noun(const struct key_warning *warning)
         [KEY_WARNING_NOT_EMPTY] = "keyspace",     [KEY_WARNING_UNUSED_KEYSPACE] = "keyspace",
         [KEY_WARNING_FUNCTION] = "library",       [KEY_WARNING_REFUSED_FUNCTION] = "library",
         [KEY_WARNING_EXTRA_FUNCTION] = "library", [KEY_WARNING_COMMAND] = "command",
-        [KEY_WARNING_MAXMEMORY] = "setting"};
+        [KEY_WARNING_MAXMEMORY] = "setting",      [KEY_WARNING_DATABASES] = "setting",
+        [KEY_WARNING_USER_KEYS] = "user",         [KEY_WARNING_USER_RULE] = "user",
+        [KEY_WARNING_UNSUPPORTED_USER] = "user",  [KEY_WARNING_TAKEN_USER] = "user",
+        [KEY_WARNING_REFUSED_USER] = "user",      [KEY_WARNING_DIFFERENT_USER] = "user",
+        [KEY_WARNING_OMITTED_USER] = "user",      [KEY_WARNING_EXTRA_USER] = "user"};
     return nouns[warning->kind] != NULL ? nouns[warning->kind] : "key";
 }
 
@@ -146,7 +150,7 @@ static void append_subject(struct buf *out, const struct key_report *report,
 void key_warning_append(struct buf *out, const struct key_report *report,
                         const struct key_warning *warning)
 {
-    if (warning->kind != KEY_WARNING_UNKNOWN_SHARDS &&
+    if (warning->kind != KEY_WARNING_UNKNOWN_SHARDS && warning->kind != KEY_WARNING_UNKNOWN_USERS &&
         warning->kind != KEY_WARNING_UNKNOWN_FUNCTIONS && warning->kind != KEY_WARNING_SCANNED)
         append_subject(out, report, warning);
     if (warning->kind == KEY_WARNING_IGNORED_FIELD)

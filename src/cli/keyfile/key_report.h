@@ -89,6 +89,29 @@ enum key_warning_effect {
       "the Redis server has run it, but Brusio does not have it")                                  \
     X(MAXMEMORY, NOTICE, "maxmemory",                                                              \
       "not copied; after the move, pass it to CONFIG SET in each database that needs a limit")     \
+    X(DATABASES, NOTICE, "databases",                                                              \
+      "not copied; to let clients select all of them, start the nodes with --redis-databases")     \
+    X(USER_KEYS, LOSS, "user_keys",                                                                \
+      "a token has one key prefix, so the user would get all keys with the prefix that its "       \
+      "patterns have in common, which may be empty")                                               \
+    X(USER_RULE, LOSS, "user_rule",                                                                \
+      "no token can express this, so the user would lose what it allows")                          \
+    X(UNSUPPORTED_USER, LOSS, "user", "no token can express this, so the user could not log in")   \
+    X(TAKEN_USER, LOSS, "user",                                                                    \
+      "a different token has its name; revoke that, or pass --replace if it is a password token")  \
+    X(REFUSED_USER, LOSS, "user",                                                                  \
+      "it could not log in, because a token needs the role admin, all members on release 0.8.0, "  \
+      "and room among the 64 tokens")                                                              \
+    X(DIFFERENT_USER, DIFFERENCE, "user",                                                          \
+      "missing from Brusio, or different there; run 'brusio import --users --replace'")            \
+    X(OMITTED_USER, NOTICE, "omitted_user",                                                        \
+      "it has no equal token; if an application logs in with it, run 'brusio import --users "      \
+      "--replace' as an administrator")                                                            \
+    X(EXTRA_USER, NOTICE, "extra_user",                                                            \
+      "only in Brusio; if it is from a rehearsal, run 'brusio tokens revoke NAME'")                \
+    X(UNKNOWN_USERS, NOTICE, "unknown_users",                                                      \
+      "the server refused ACL LIST, so its users were not imported; allow '+acl|list', or import " \
+      "its ACL file")                                                                              \
     X(MODULE_DATA, NOTICE, "module_data", "skipped as the auxiliary data of a Redis module")       \
     X(TRUNCATED, NOTICE, "truncated", "skipped as an incomplete command or transaction")
 

@@ -23,6 +23,7 @@
 #include "cli/commands/verify_command.h"
 #include "cli/session/completion.h"
 #include "prog/brusio/help.h"
+#include "prog/brusio/import_entry.h"
 #include "prog/brusio/join_command.h"
 #include "prog/brusio/recover_voters.h"
 
@@ -255,8 +256,11 @@ static const struct command files[] = {
                "finishes as soon as the writes have stopped. Name all nodes as endpoints, so\n"
                "that it survives the failure of one. --compare reports the keys and functions\n"
                "that differ. Both exit with 4 if anything is skipped, left over or different,\n"
-               "unless --ignore accepts it.",
+               "unless --ignore accepts it.\n"
+               "The users of a server, or of a file named *.acl or *.conf, become password\n"
+               "tokens. --replace also updates the tokens of an earlier import.",
      .examples = "brusio import dump.rdb\n"
+                 "brusio import users.acl\n"
                  "brusio import appendonlydir\n"
                  "brusio import redis://localhost:6379 --follow --replace\n"
                  "brusio import keys.csv --charset windows-1252 --dry-run\n"
@@ -265,11 +269,11 @@ static const struct command files[] = {
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_ABSENT) |
                 OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_REPLACE) | OPTION_BIT(OPTION_YES) |
                 OPTION_BIT(OPTION_FOLLOW) | OPTION_BIT(OPTION_COMPARE) | OPTION_BIT(OPTION_IGNORE) |
-                OPTION_BIT(OPTION_CHARSET),
+                OPTION_BIT(OPTION_CHARSET) | OPTION_BIT(OPTION_USERS),
      .words_min = 1,
      .words_max = 1,
      .connects = true,
-     .run = import_command},
+     .run = import_entry_command},
     {.name = "backup",
      .operands = "FILE|-",
      .summary = "write a point-in-time backup",
@@ -383,7 +387,8 @@ static const struct command keyspaces[] = {
                "commands of the last day had keys in several slots.",
      .examples = "brusio keyspaces change orders --min-in-sync 3\n"
                  "brusio keyspaces change cache --size-limit 2GiB --eviction allkeys-lru",
-     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_DATABASE) | BITS_STRONG | OPTION_BIT(OPTION_YES),
+     .options =
+         OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_DATABASE) | BITS_STRONG | OPTION_BIT(OPTION_YES),
      .words_min = 1,
      .words_max = 1,
      .connects = true,
