@@ -3,6 +3,7 @@
 #include "base/percent.h"
 #include "cli/backup/cluster_settings.h"
 #include "cli/client/kv.h"
+#include "cli/client/space.h"
 #include "cli/util/omissions.h"
 #include "json/members.h"
 
@@ -92,6 +93,17 @@ static json_t *list_names(const struct contents *contents, const json_t *lineage
     return names;
 }
 
+// A replica with one version per key has no conflicts, which saves a scan.
+static bool may_have_conflicts(struct client *client, const struct content *content)
+{
+    struct errmsg ignored;
+    json_t *answer = NULL;
+    enum err error = space_stability(client, content->name, &answer, &ignored);
+    uint64_t versions = members_number(json_object_get(answer, "versions"), "live");
+    json_decref(answer);
+    return error != ERR_OK || versions != content->digest.count;
+}
+
 // Counts the keys whose plain entries lack a losing version. A restore reports them if it cannot
 // use the replica.
 static enum err count_conflicts(struct client *client, const struct content *content,
@@ -101,7 +113,7 @@ static enum err count_conflicts(struct client *client, const struct content *con
     enum err error = ERR_OK;
     *count = 0;
     if (content == NULL || content->is_signed || needs_replica(content) ||
-        content->digest.count == 0)
+        content->digest.count == 0 || !may_have_conflicts(client, content))
         return ERR_OK;
     do {
         json_t *previous = page;
