@@ -138,5 +138,5 @@ struct note_file note_file_os_port(struct note_file_os *file)
 {
     static const struct note_file_ops mapped_ops = {.read = read_former_notes,
                                                     .write = write_notes};
-    return (struct note_file){.ops = &mapped_ops, .self = file};
+    return (struct note_file){.ops = file != NULL ? &mapped_ops : NULL, .self = file};
 }

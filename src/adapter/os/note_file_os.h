@@ -20,7 +20,7 @@ WARN_UNUSED enum err note_file_os_open(const char *path, size_t capacity,
 // Accepts NULL.
 void note_file_os_close(struct note_file_os *file);
 
-// The result borrows `file`.
+// The result borrows `file`, which may be NULL.
 struct note_file note_file_os_port(struct note_file_os *file);
 
 #endif
