@@ -15,7 +15,7 @@ struct invitation_link {
     uint8_t secret[INVITATION_LINK_SECRET_BYTES];
     struct signing_key authority; // the public key of the cluster's certificate authority
     char addresses[INVITATION_LINK_ADDRESSES_BYTES_MAX + 1]; // host:port list, comma-separated
-    // The IDs of the keyspaces that it grants. A link of release 0.6.0 or earlier lists none.
+    // The IDs of the keyspaces that it grants. A link may list none.
     uint32_t keyspaces[INVITATION_LINK_KEYSPACES_MAX];
     unsigned keyspace_count;
 };
