@@ -18,13 +18,13 @@ static void write_simulated_notes(void *self, struct slice notes, bool replaces)
 
 struct note_file note_file_sim_open(struct note_file_sim *file, size_t capacity)
 {
-    static const struct note_file_ops ops = {.read = read_simulated_notes,
-                                             .write = write_simulated_notes};
+    static const struct note_file_ops simulated_ops = {.read = read_simulated_notes,
+                                                       .write = write_simulated_notes};
     if (!file->was_opened)
         buf_init(&file->notes, capacity);
     file->has_former_notes = file->was_opened;
     file->was_opened = true;
-    return (struct note_file){.ops = &ops, .self = file};
+    return (struct note_file){.ops = &simulated_ops, .self = file};
 }
 
 void note_file_sim_lose(struct note_file_sim *file)
