@@ -25,6 +25,7 @@ booked 6F, which Carla got after the backup.
 
 b76c10f0 (0.6.0) has two nodes with `--pops redeliver`. They were killed after the backup, while the pop of the large
 element of `jobs` was pending. Its device has since queued 20 sales, each of which depends on the previous one.
+b76c10f0-peer.tar.xz has one member, and a roaming peer that has since made a put, a delete and a booking offline.
 
 75289f6e (0.7.0) has three nodes with default settings. Its sharded keyspace `ledger` is database 1, and its device has
 booked 2B offline.
@@ -67,10 +68,11 @@ OLD_HELLO = HELLO.pack(b"BRUSIO\r\n", 4, 3, 0, bytes(32), 3, OLD_CLUSTER_VERSION
 class ArchiveTest(cluster.ClusterTest):
     """Each test starts this release on the directories of an older one."""
 
-    def open_archive(self, name: str, durability: str, *options: str, count: int = 3, **places: Any) -> None:
+    def open_archive(self, name: str, durability: str, *options: str, count: int = 3,
+                     kind: type[daemons.Daemons] = daemons.Daemons, **places: Any) -> None:
         """Starts all nodes together, as one does after an upgrade, at other addresses than before."""
-        self.nodes = daemons.Daemons(count, "--durability", durability, *options, redis_ports=ports.free(count),
-                                     **places)
+        self.nodes = kind(count, "--durability", durability, *options,
+                          redis_ports=ports.free(count) if kind is daemons.Daemons else None, **places)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         with tarfile.open(os.path.join(FORMATS, name)) as archive:
@@ -398,6 +400,15 @@ class SixthRelease(ArchiveTest):
         for node in self.nodes.numbers():
             self.expect_data(node)
         self.expect_bundle("b76c10f0.bundle")
+
+    def test_an_upgraded_roaming_peer_delivers_what_it_wrote_offline(self) -> None:
+        self.open_archive("b76c10f0-peer.tar.xz", "commit", count=2, kind=daemons.MemberAndPeers)
+        member = self.nodes.client(1)
+        cluster.wait_for("the writes have arrived", lambda: (
+            member.get("anna", keyspace="carts").body, member.get("gone", keyspace="carts").status) == (b"bread", 404))
+        for client in self.nodes.all_clients():
+            cluster.wait_for("the booking is final",
+                             lambda: client.ask("GET", "/v1/kv/seats/1A?view=stable").body == b"Anna")
 
     def test_a_backup_restores_whole(self) -> None:
         self.restore("b76c10f0.backup")
