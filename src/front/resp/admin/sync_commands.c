@@ -136,7 +136,7 @@ static void handle_replconf(struct client *client)
 const struct command sync_commands[] = {
     {"psync", NULL, -3, ADMINISTERS | UNSCOPED | NO_MULTI, .serve = refuse_replica,
      .syntax = "replicationid offset", .summary = "Fail, because Redis replicas are not supported"},
-    {"replconf", NULL, -1, ADMINISTERS | UNSCOPED | NO_MULTI, .serve = handle_replconf,
+    {"replconf", NULL, -1, ADMINISTERS | UNSCOPED, .serve = handle_replconf,
      .syntax = "[option value ...]", .summary = "Choose what SYNC sends"},
     {"sync", NULL, 1, ADMINISTERS | UNSCOPED | NO_MULTI, .serve = handle_sync, .syntax = "",
      .summary = "Send an RDB file of all databases, and close the connection"},
