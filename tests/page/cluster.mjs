@@ -202,7 +202,10 @@ test("a banner links to the other nodes while the node does not respond", () =>
 
 async function isFree(port) {
     const server = createServer();
-    const result = Promise.race([once(server, "listening").then(() => true), once(server, "error").then(() => false)]);
+    const result = once(server, "listening").then(
+        () => true,
+        () => false,
+    );
     server.listen(port, "127.0.0.1");
     const free = await result;
     if (free) await new Promise((done) => server.close(done));

@@ -1,6 +1,7 @@
 // Instructions for adding a node. The page cannot start a process, so it shows the command to run.
-import { html, useState } from "../base/library.js";
+/** @import {Resource} from "../base/api.js" */
 import { useResource } from "../base/api.js";
+import { html, useState } from "../base/library.js";
 
 // The default ports of a package installation.
 const HTTP_PORT = 5000;
