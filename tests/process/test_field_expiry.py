@@ -30,7 +30,7 @@ def transcribe(server: Server, line: str) -> str:
     reply = server.client.pipeline([words])[0]
     if normalize is not None and not is_error(reply):
         reply = normalize(reply, words)
-    outcome = json.dumps([reply, *sorted(server.take_events().items())], default=bytes.decode)
+    outcome = json.dumps([reply, *server.take_events()], default=bytes.decode)
     return f"{line} -> {outcome}\n"
 
 
