@@ -1,5 +1,6 @@
 """The last in-sync replica is destroyed, or a quorum is rolled back to older copies of its directories."""
 
+import concurrent.futures
 import os
 import shutil
 import signal
@@ -117,6 +118,18 @@ class DefaultMinimum(LastCopyTest):
         for key in self.values:
             cluster.wait_for(f"{key} is committed", lambda key=key: fleet.client(2).read(key).status == 200)
         self.expect_kept([2])
+
+    def test_writes_in_progress_wait_for_the_repair(self):
+        fleet = self.fleet
+        fleet.begin(3, "--strategy", "consistent", "--replication-factor", "2")
+        self.write_kept([1])
+        clients = {key: fleet.new_client(1) for key in self.values}
+        for client in clients.values():
+            self.addCleanup(client.close)
+        fleet.kill_silently(3)
+        with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+            statuses = set(pool.map(lambda key: clients[key].write(key, "new").status, clients))
+        self.assertNotIn(504, statuses)
 
 
 class Rollback(LastCopyTest):

@@ -90,6 +90,14 @@ bool next_targets_need_repair(const struct cluster_map *map, const struct map_ke
     return (replaced & cluster_map_settlers(map)) != urgently_replaced(map, keyspace);
 }
 
+bool next_targets_awaits_stand_in(const struct cluster_map *map,
+                                  const struct map_keyspace *keyspace,
+                                  const struct replica_set *set)
+{
+    return (set->stand_ins & cluster_map_live(map) & ~set->in_sync) != 0 ||
+           (set->target & urgently_replaced(map, keyspace)) != 0;
+}
+
 // If a replaced node has left for good, the stand-ins are the cheapest successors.
 static node_set previous_home(const struct replica_set *set, node_set nodes)
 {

@@ -18,4 +18,9 @@ void next_targets_place(const struct cluster_map *map, struct map_keyspace *keys
 // would give such a node its slots back.
 bool next_targets_need_repair(const struct cluster_map *map, const struct map_keyspace *keyspace);
 
+// Returns whether a stand-in is copying the shard, or the next map will give it one.
+bool next_targets_awaits_stand_in(const struct cluster_map *map,
+                                  const struct map_keyspace *keyspace,
+                                  const struct replica_set *set);
+
 #endif

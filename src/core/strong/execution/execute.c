@@ -266,7 +266,9 @@ static enum outcome repeat_reply(const struct call *call, const struct receipt *
 {
     struct reply reply;
     // A successful reply promises `min_in_sync` copies of the write. With fewer live replicas,
-    // report the outcome as unknown (rule 27).
+    // report the outcome as unknown, unless the gateway can wait for a repair (rule 27).
+    if (call->shard->awaits_stand_in)
+        return refuse(call, ERR_UNDECIDED);
     if (!call->shard->has_min_in_sync || reply_decode(receipt->data.reply, &reply) != ERR_OK)
         return refuse(call, ERR_UNKNOWN);
     return hold(call, &reply, receipt->batch);
@@ -291,6 +293,9 @@ static enum outcome try_write(const struct call *call)
         if (error == ERR_UNKNOWN || wants_only_receipt || !is_awaited(call) || is_fatal(call))
             return refuse(call, ERR_UNKNOWN);
     }
+    // After an attempt that may have run, the gateway would turn a refusal into an unknown outcome.
+    if (call->shard->awaits_stand_in && request->identity.first_epoch != 0)
+        return refuse(call, ERR_RETRY);
     if (!call->shard->has_min_in_sync) {
         node_set live = cluster_map_live(&execution->local->agreement->map);
         return answer(call, &(struct reply){.error = ERR_UNAVAILABLE,
