@@ -96,6 +96,8 @@ class Eviction(cluster.ClusterTest):
         self.assertEqual(int(fields["used_memory"]), self.describe()["size_bytes"])
         self.assertGreaterEqual(int(fields["evicted_keys"]), 800)
         self.assertIn(int(fields["used_memory_peak"]), range(LIMIT, int(fields["total_system_memory"])))
+        self.assertEqual(fields["used_memory_peak_perc"],
+                         f"{100 * int(fields['used_memory']) / int(fields['used_memory_peak']):.2f}%")
         self.assertRegex(fields["used_memory_peak_human"], r"^[1-9]\d*\.\d\dM$")
         self.assertRegex(self.cluster.succeed("keyspaces").output, rf"{self.name} .* KiB +195.3 KiB +allkeys-lru")
         metrics = b"".join(client.ask("GET", "/metrics").body for client in self.cluster.all_clients()).decode()

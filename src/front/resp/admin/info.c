@@ -98,7 +98,10 @@ static void info_memory(struct buf *out, const struct client *client)
     uint64_t used = limit != 0 ? size : resident;
     append_size(out, "used_memory", used);
     append_size(out, "used_memory_rss", resident);
-    append_size(out, "used_memory_peak", peak_bytes(used));
+    uint64_t peak = peak_bytes(used);
+    append_size(out, "used_memory_peak", peak);
+    buf_append_format(out, "used_memory_peak_perc:%.2f%%\r\n",
+                      peak > 0 ? 100.0 * (double)used / (double)peak : 0.0);
     append_size(out, "total_system_memory",
                 (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE));
     append_size(out, "maxmemory", limit);
