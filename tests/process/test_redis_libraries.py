@@ -101,6 +101,24 @@ class LibrariesTest(cluster.ClusterTest):
         plain.close()
         await_count("PUBLISH gone x", 1)
 
+    def test_a_script_lists_the_subscriptions_that_its_token_may_see(self) -> None:
+        def await_reply(command: str, expected: object) -> None:
+            cluster.wait_for(f"{command} returns {expected!r}", lambda: run(app, call(command)) == expected)
+
+        app = self.connect(2, token=self.create_token("lister", "--prefix", "seen:", "--scripts"))
+        self.addCleanup(self.cluster.succeed, "tokens", "revoke", "lister")
+        for node in 1, 3:
+            self.connect(node, "SUBSCRIBE hidden;PSUBSCRIBE se*;PSUBSCRIBE seen:?;SUBSCRIBE seen:b")
+        self.connect(1, "SSUBSCRIBE seen:shard")
+        leaving = self.connect(2, "SUBSCRIBE seen:a")
+        await_reply("PUBSUB CHANNELS", [b"*", b"$seen:a", b"$seen:b"])
+        await_reply("PUBSUB CHANNELS *b", [b"*", b"$seen:b"])
+        await_reply("PUBSUB SHARDCHANNELS", [b"*", b"$seen:shard"])
+        await_reply("PUBSUB NUMPAT", b":1")
+        self.assertEqual(run(self.connect(2), call("PUBSUB CHANNELS hid*")), [b"*", b"$hidden"])
+        leaving.close()
+        await_reply("PUBSUB CHANNELS", [b"*", b"$seen:b"])
+
     def test_a_restarted_node_learns_the_counts_again(self) -> None:
         count = "EVAL_RO return(redis.call('pubsub','numsub','kept')[2]) 0"
         self.connect(1, "SUBSCRIBE kept")

@@ -1,7 +1,10 @@
 // The pub/sub commands of transactions. A message is sent only after the commit, so the replies
 // count the subscribers that this node knows of (subscribers.h).
+#include "base/glob.h"
 #include "core/command/context.h"
 #include "core/command/published.h"
+
+#include <stdlib.h>
 
 static int64_t count(const struct call *call, enum topic_kind kind, struct slice channel)
 {
@@ -45,9 +48,46 @@ static void numsub(struct call *call)
     }
 }
 
+static void list_subscribed_channels(struct call *call)
+{
+    if (call_count(call) > 3) {
+        (void)call_arity_error(call);
+        return;
+    }
+    enum topic_kind kind = call_is(call, 1, "channels") ? TOPIC_CHANNEL : TOPIC_SHARD_CHANNEL;
+    size_t total = 0;
+    size_t listed = 0;
+    struct slice *names = subscribers_names(&call->context->subscribers, kind, &total);
+    for (size_t i = 0; i < total; i++)
+        if (published_is_in_scope(call->caller, names[i]) &&
+            (call_count(call) == 2 || glob_matches(call_argument(call, 2), names[i])))
+            names[listed++] = names[i];
+    writer_array(call->out, listed);
+    for (size_t i = 0; i < listed; i++)
+        writer_bytes(call->out, names[i]);
+    free(names);
+}
+
+static void numpat(struct call *call)
+{
+    size_t total = 0;
+    int64_t visible = 0;
+    struct slice *names = subscribers_names(&call->context->subscribers, TOPIC_PATTERN, &total);
+    for (size_t i = 0; i < total; i++)
+        visible += published_is_pattern_in_scope(call->caller, names[i]);
+    writer_integer(call->out, visible);
+    free(names);
+}
+
 static const struct command pubsub_subcommands[] = {
+    {"pubsub|channels", list_subscribed_channels, -2, 0, .syntax = "[pattern]",
+     .summary = "List the channels that have subscribers", .level = LEVEL_0_8},
+    {"pubsub|numpat", numpat, 2, 0, .syntax = "",
+     .summary = "Count the patterns that have subscribers", .level = LEVEL_0_8},
     {"pubsub|numsub", numsub, -2, 0, .syntax = "[channel ...]",
      .summary = "Count the subscribers of channels"},
+    {"pubsub|shardchannels", list_subscribed_channels, -2, 0, .syntax = "[pattern]",
+     .summary = "List the shard channels that have subscribers", .level = LEVEL_0_8},
     {"pubsub|shardnumsub", numsub, -2, 0, .syntax = "[channel ...]",
      .summary = "Count the subscribers of shard channels"},
     {0},
@@ -56,8 +96,8 @@ static const struct command pubsub_subcommands[] = {
 const struct command channel_commands[] = {
     {"publish", publish, 3, PUBLISHES, .syntax = "channel text",
      .summary = "Send a message to a channel's subscribers on all nodes"},
-    {"pubsub", NULL, -2, 0, .syntax = "NUMSUB|SHARDNUMSUB [channel ...]",
-     .summary = "Count subscribers", .subcommands = pubsub_subcommands},
+    {"pubsub", NULL, -2, 0, .syntax = "CHANNELS [pattern]|NUMSUB [channel ...]|NUMPAT",
+     .summary = "Inspect the subscriptions on all nodes", .subcommands = pubsub_subcommands},
     {"spublish", spublish, 3, PUBLISHES, .syntax = "channel text",
      .summary = "Send a message to a shard channel's subscribers on all nodes"},
     {0},

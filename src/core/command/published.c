@@ -1,5 +1,6 @@
 #include "core/command/published.h"
 
+#include "base/glob.h"
 #include "core/command/scripts.h"
 #include "core/txn/message_record.h"
 
@@ -9,11 +10,22 @@ bool published_is_sentinel_channel(struct slice channel)
            slice_equal(channel, slice_of_text("+slave"));
 }
 
-bool published_is_in_scope(const struct caller *caller, struct slice channel)
+static bool has_channels(const struct caller *caller, struct slice channel, bool is_prefix)
 {
     return (!caller->limits_channels && caller->prefix.length == 0) ||
            permit_has_channel(caller->has_only_pubsub ? slice_of(NULL, 0) : caller->prefix,
-                              caller->pubsub, channel, false);
+                              caller->pubsub, channel, is_prefix);
+}
+
+bool published_is_in_scope(const struct caller *caller, struct slice channel)
+{
+    return has_channels(caller, channel, false);
+}
+
+bool published_is_pattern_in_scope(const struct caller *caller, struct slice pattern)
+{
+    struct slice literal = glob_prefix(pattern);
+    return has_channels(caller, literal, literal.length < pattern.length);
 }
 
 bool published_is_allowed(const struct caller *caller, struct slice channel)

@@ -18,6 +18,8 @@ struct published_message {
 
 bool published_is_sentinel_channel(struct slice channel);
 bool published_is_in_scope(const struct caller *caller, struct slice channel);
+// Returns whether every channel that the pattern can match is in the scope.
+bool published_is_pattern_in_scope(const struct caller *caller, struct slice pattern);
 // Nobody may publish Sentinel's events, because they would send other clients and their tokens to
 // an address of the publisher's choice. A scoped token may not imitate keyspace notifications.
 bool published_is_allowed(const struct caller *caller, struct slice channel);

@@ -74,3 +74,30 @@ int64_t subscribers_count(const struct subscribers *subscribers, enum topic_kind
     }
     return count;
 }
+
+static int compare_topic_names(const void *a, const void *b)
+{
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+struct slice *subscribers_names(const struct subscribers *subscribers, enum topic_kind kind,
+                                size_t *count)
+{
+    size_t total = 0;
+    for (unsigned node = 0; node <= NODES_MAX; node++)
+        total += subscribers->tables[node][kind].count;
+    struct slice *names = memory_zeroed(total + 1, sizeof *names);
+    struct slice *next = names;
+    for (unsigned node = 0; node <= NODES_MAX; node++) {
+        const struct table *table = &subscribers->tables[node][kind];
+        for (const struct table_node *at = table_first(table); at != NULL;
+             at = table_next(table, at))
+            *next++ = ((const struct subscribers_entry *)(const void *)at)->topic.name;
+    }
+    qsort(names, total, sizeof *names, compare_topic_names);
+    *count = 0;
+    for (size_t i = 0; i < total; i++)
+        if (*count == 0 || !slice_equal(names[i], names[*count - 1]))
+            names[(*count)++] = names[i];
+    return names;
+}

@@ -36,4 +36,9 @@ void subscribers_clear(struct subscribers *subscribers, node_id node);
 int64_t subscribers_count(const struct subscribers *subscribers, enum topic_kind kind,
                           struct slice channel);
 
+// Returns the distinct names of one kind on all members, in ascending order. The caller frees the
+// array. The names are borrowed until the next change.
+struct slice *subscribers_names(const struct subscribers *subscribers, enum topic_kind kind,
+                                size_t *count);
+
 #endif
