@@ -63,7 +63,7 @@ bool warning_of_restore(const struct node_status *status, const struct cluster_m
     else if (stranding->keyspace[0] == '\0')
         snprintf(out, WARNING_BYTES_MAX,
                  "this peer cannot synchronize, because another cluster answers in place of its "
-                 "own: restore a backup of release 0.4.0 or later into a new cluster, without "
+                 "own: restore a backup of its cluster into a new cluster, without "
                  "--rehearsal, or move the peer's keys with `brusio export` and `brusio import`");
     else
         snprintf(out, WARNING_BYTES_MAX,

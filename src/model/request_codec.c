@@ -166,7 +166,7 @@ static void decode_item(struct cursor *in, struct request *out)
     in->failed |= condition >= CONDITION_COUNT || !key_is_valid(out->key);
     item->condition = in->failed ? CONDITION_NONE : (enum condition)condition;
     decode_operation(in, item);
-    // Release 0.1.0 fills in a random ID if the client gave none.
+    // The ID counts only if this flag says that the client gave it.
     if (cursor_varint_max(in, 1) == 0)
         item->operation = (struct operation_id){0};
     out->identity.first_epoch = cursor_varint(in);

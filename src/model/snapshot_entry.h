@@ -22,7 +22,7 @@
 #define SNAPSHOT_LIBRARY_PREFIX "{06S}"
 
 // An empty entry of this type can begin a request, whose other entries are then written only if
-// their keys do not exist. Releases before 0.5.0 refuse the type, so they cannot ignore it.
+// their keys do not exist.
 #define SNAPSHOT_IF_ABSENT 65
 
 struct snapshot_entry {

@@ -272,7 +272,7 @@ static enum err open_with_survey(struct redis_record *record, const struct surve
                                 "an older snapshot has replaced the node's last one", detail);
         return error;
     }
-    // A node of release 0.6.0 has no record, so only the times can tell.
+    // If the node has no record, only the times can tell.
     if (!is_new && survey->redis_wrote_s > find_last_write_s(volumes->node))
         return refuse_start(files, volumes, redis_wrote, detail);
     if (!is_new) {

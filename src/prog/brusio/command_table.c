@@ -397,7 +397,7 @@ static const struct command keyspaces[] = {
      .operands = "NAME",
      .summary = "merge a keyspace's many small shards",
      .detail = "Gives a sharded keyspace about one shard per node, which makes writes cheaper.\n"
-               "Keyspaces from before release 0.3.0 need this once. The command first prints how\n"
+               "Use it if a keyspace has far more shards than nodes. The command first prints how\n"
                "much data will be copied. Reads and writes continue meanwhile.",
      .examples = "brusio keyspaces regroup default --dry-run",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_DRY_RUN),

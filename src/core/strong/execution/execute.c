@@ -355,8 +355,8 @@ static enum outcome finish_read(const struct call *call, const struct txn *txn,
                                 ? ERR_UNAVAILABLE
                                 : ERR_RETRY);
     // Postpone a read of uncommitted data until the first batch of this epoch is committed. Before
-    // that, this node may have only part of the writes that an early build of 0.1.0 was
-    // replicating, because that build replicated each key independently.
+    // that, this node may have only part of the writes of a transaction whose stored write
+    // intents name one key each (intents.h).
     if (batch != 0 && call->shard->committed == 0)
         return PARKED;
     return reply->error == ERR_BUSY ? park_read(call) : hold(call, reply, batch);

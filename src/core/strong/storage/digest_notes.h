@@ -8,7 +8,7 @@
 // Key: NOTE_DIGESTS, the keyspace (4 bytes), and the last chunk of the checkpoint (2 bytes). Value:
 // the varints sequence number, number of notes in the ring, `built` and `generation`. Then each
 // slot follows as 2 bytes (damaged, unconfirmed, 14 bits of slot), its sum (8 bytes) and its size
-// (a varint). From release 0.6.0 on, the value begins with a zero and `newest_max`, and each slot
+// (a varint). In a note with versions, the value begins with a zero and `newest_max`, and each slot
 // ends with a varint for its newest version.
 #ifndef BRUSIO_CORE_STRONG_STORAGE_DIGEST_NOTES_H
 #define BRUSIO_CORE_STRONG_STORAGE_DIGEST_NOTES_H

@@ -28,7 +28,7 @@ static bool load_lost_note(void *table, struct slice key, struct slice value)
     return true;
 }
 
-// Release 0.3.0 replaces a placeholder without removing its note, so the records decide.
+// A stored note can outlast its placeholder, so the records decide.
 enum err lost_notes_load(struct storage *storage)
 {
     struct lost_table *table = &storage->integrity.lost;

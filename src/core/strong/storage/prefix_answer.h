@@ -1,7 +1,7 @@
 // Answers a coordinator's request for this store's prefixes of one keyspace (rule 28).
 //
 // The answer comes from the digests in memory, which have the newest version of each slot. Only
-// slots that no write has touched since an upgrade from 0.5.0, or since their digests were lost,
+// slots whose digests were lost or stored without versions, and that no write has touched since,
 // need a scan of their records.
 #ifndef BRUSIO_CORE_STRONG_STORAGE_PREFIX_ANSWER_H
 #define BRUSIO_CORE_STRONG_STORAGE_PREFIX_ANSWER_H
