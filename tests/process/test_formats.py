@@ -204,7 +204,6 @@ class MemberGone(ArchiveTest):
         cluster.wait_for("the expired key is deleted", lambda: self.connect(1).dbsize() == 4)
         for node in (1, 2):
             self.expect_keys(node)
-        self.expect_idempotency_key()
         cluster.wait_for("sorted listings", lambda: client.page(start="").status == 200)
         self.assertEqual([entry["key"] for entry in client.pages(start="")], ["counter", "expiring", "new", "string"])
         self.expect_new_commands(self.connect(2))

@@ -45,8 +45,8 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     scrub_init(&strong->scrub, &strong->catch_up);
     listings_reset(&strong->listings, &strong->replication);
     execution_init(&strong->execution, &strong->listings, ~seed);
-    enum err error = cleanup_init(&strong->cleanup, &strong->execution, &strong->catch_up);
-    return stored != ERR_OK ? stored : replicated != ERR_OK ? replicated : error;
+    cleanup_init(&strong->cleanup, &strong->execution, &strong->catch_up);
+    return stored != ERR_OK ? stored : replicated;
 }
 
 enum claim strong_claim(const struct strong *strong)

@@ -1,6 +1,7 @@
 #include "strong_bench.h"
 
 #include "base/check.h"
+#include "core/strong/cleanup/migration.h"
 #include "core/txn/flush.h"
 #include "core/txn/keys.h"
 #include "core/txn/requests.h"
@@ -93,6 +94,20 @@ static void run_task(void *context, struct txn *txn, struct slice name)
 }
 
 // Opens the node's process on what its store holds.
+static void migrate(struct bench_node *node)
+{
+    struct effects effects;
+    effects_init(&effects);
+    assert_int_equal(migration_run(&node->reader, &effects), ERR_OK);
+    for (const struct effect_write *write = effects.writes;
+         write < effects.writes + effects.write_count; write++)
+        memory_disk_queue(&node->memory, write->table, write->remove,
+                          effects_bytes(&effects, write->key),
+                          effects_bytes(&effects, write->value));
+    memory_disk_apply(&node->memory, SIZE_MAX);
+    effects_release(&effects);
+}
+
 static void start(struct strong_bench *bench, node_id id)
 {
     struct bench_node *node = bench->nodes[id];
@@ -102,6 +117,7 @@ static void start(struct strong_bench *bench, node_id id)
     agreement_init(&node->agreement, &identity, &none, NULL, id, bench->now_us);
     effects_init(&node->effects);
     node->effects.incarnation = identity.incarnation;
+    migrate(node);
     enum err error = strong_init(&node->strong, &node->agreement, &node->reader, id);
     assert_int_equal(error, ERR_OK);
     node->strong.execution.executor = (struct executor){.run = run_request, .run_task = run_task};

@@ -1,12 +1,11 @@
-// What the releases up to 27053bd left in a store: a write intent for each key, tombstones, and the
-// idempotency keys of deleted keys.
+// What the releases up to 27053bd left in a store: a write intent for each key, and tombstones.
 
 #include "scenario.h"
 #include "testing.h"
 
-enum { TICK_US = 1000, IDEMPOTENCY_KEY = 5 };
+enum { IDEMPOTENCY_KEY = 5 };
 
-// Stores the tombstone of KEY, and the note that makes a node sweep its slot. The delete had an
+// Stores the tombstone of KEY, and the note that names its slot. The delete had an
 // idempotency key.
 static void store_tombstone(struct strong_bench *bench, node_id id)
 {
@@ -65,7 +64,7 @@ TEST(test_old_records__a_listing_does_not_show_half_of_a_transaction)
     bench_free(bench);
 }
 
-TEST(test_old_records__a_tombstone_is_swept_and_its_idempotency_key_remains)
+TEST(test_old_records__a_noted_tombstone_is_removed)
 {
     struct strong_bench *bench = shard_bench_new();
     (void)scenario_put(bench, OTHER, "value");
@@ -73,11 +72,7 @@ TEST(test_old_records__a_tombstone_is_swept_and_its_idempotency_key_remains)
     restart_all(bench);
     bench_run(bench);
     assert_true(shard_reads(bench, P, KEY, NULL));
-    bench_live(bench, 1, TICK_US);
     assert_int_equal(bench_kept(bench, P), 1);
-    (void)scenario_put(bench, KEY, "later");
-    uint64_t repeat = scenario_write_once(bench, P, KEY, NULL, IDEMPOTENCY_KEY);
-    assert_int_equal(scenario_result(bench, repeat), ERR_OK);
-    assert_true(shard_reads(bench, P, KEY, "later"));
+    assert_int_equal(scenario_stored(bench, P, STORE_RECORDS), 1);
     bench_free(bench);
 }

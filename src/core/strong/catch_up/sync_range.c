@@ -62,8 +62,8 @@ static bool visit(void *context, struct slice name, const struct record *record,
     if (step->range->count >= listing->items_max || listing->bytes >= LISTED_BYTES_MAX)
         return false;
     listing->bytes += name.length + bytes.length;
-    // The values then enter the hash through its salt. Tombstones of older releases are left out,
-    // because each replica removes its own.
+    // The values then enter the hash through its salt. Stored tombstones are left out, because
+    // only some replicas may have them (cleanup/migration.h).
     uint64_t salt = step->hashes_values ? hash64(bytes, listing->salt) : listing->salt;
     if (!record->dead)
         sync_range_add(step->range, name, record->stamp)->hash = hash_of(salt, name, record->stamp);

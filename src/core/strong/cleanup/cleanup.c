@@ -2,10 +2,8 @@
 
 #include "core/strong/cleanup/eviction.h"
 #include "core/strong/cleanup/housekeeping.h"
-#include "core/strong/cleanup/sweep.h"
 
-enum err cleanup_init(struct cleanup *cleanup, struct execution *execution,
-                      struct catch_up *catch_up)
+void cleanup_init(struct cleanup *cleanup, struct execution *execution, struct catch_up *catch_up)
 {
     memset(cleanup, 0, sizeof *cleanup);
     cleanup->local = execution->local;
@@ -16,7 +14,6 @@ enum err cleanup_init(struct cleanup *cleanup, struct execution *execution,
     list_init(&cleanup->evictors);
     successor_check_init(&cleanup->successor_check, catch_up);
     cleanup->clears = true;
-    return sweep_load(cleanup);
 }
 
 void cleanup_release(struct cleanup *cleanup)

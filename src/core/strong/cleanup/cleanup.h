@@ -44,8 +44,7 @@ struct cleanup {
 };
 
 // The arguments are borrowed until cleanup_release, which must be called after an error too.
-WARN_UNUSED enum err cleanup_init(struct cleanup *cleanup, struct execution *execution,
-                                  struct catch_up *catch_up);
+void cleanup_init(struct cleanup *cleanup, struct execution *execution, struct catch_up *catch_up);
 void cleanup_release(struct cleanup *cleanup);
 
 #endif

@@ -12,10 +12,9 @@ struct place {
 };
 
 static const struct place places[] = {
-    {STORE_RECORDS, ""},       {STORE_MARKS, ""},          {STORE_EXPIRIES, ""},
-    {STORE_META, NOTE_DONE},   {STORE_META, NOTE_SWEPT},   {STORE_META, NOTE_UNSWEPT},
-    {STORE_META, NOTE_COUNTS}, {STORE_META, NOTE_INDEXED}, {STORE_META, NOTE_DIGESTS},
-    {STORE_META, NOTE_LOST},   {STORE_KEY_INDEX, ""}};
+    {STORE_RECORDS, ""},        {STORE_MARKS, ""},         {STORE_EXPIRIES, ""},
+    {STORE_META, NOTE_SWEPT},   {STORE_META, NOTE_COUNTS}, {STORE_META, NOTE_INDEXED},
+    {STORE_META, NOTE_DIGESTS}, {STORE_META, NOTE_LOST},   {STORE_KEY_INDEX, ""}};
 
 struct bound {
     uint8_t bytes[BOUND_BYTES_MAX];

@@ -8,9 +8,7 @@ enum { FOUND_BYTES = 32 << 10, PENDING_REMOVALS_MAX = 16384 };
 
 struct leftovers_step {
     struct cleanup *cleanup;
-    // The length-prefixed store keys to remove. Each is followed by the tombstone that is stored
-    // under it, or by an empty value if all records of its slot are being removed.
-    struct buf found;
+    struct buf found; // the length-prefixed store keys to remove
 };
 
 // A damaged record becomes a placeholder, which no scan can remove before the store has it. A moved
@@ -25,13 +23,13 @@ static void postpone_slot(void *context, struct slice name)
 static bool visit(void *context, struct slice name, const struct record *record, struct slice bytes)
 {
     struct leftovers_step *step = context;
+    (void)bytes;
     bool is_held =
         local_holds(step->cleanup->local, store_key_keyspace(name), store_key_slot(name));
     if (LIMIT_REACHED(LEFTOVER_BYTES, step->found.length, FOUND_BYTES))
         return false;
-    if ((!is_held || record->dead) && tail_find(&step->cleanup->storage->tail, name) == NULL) {
+    if (!is_held && tail_find(&step->cleanup->storage->tail, name) == NULL) {
         buf_append_counted(&step->found, name);
-        buf_append_counted(&step->found, is_held ? bytes : slice_of(NULL, 0));
     } else if (version_is_lost(record->stamp)) {
         postpone_slot(step, name);
     }
@@ -40,17 +38,10 @@ static bool visit(void *context, struct slice name, const struct record *record,
 
 static void remove_found(struct cleanup *cleanup, struct effects *effects, struct slice found)
 {
-    struct record record;
     for (struct cursor in = cursor_of(found); cursor_left(&in) > 0;) {
         struct slice name = cursor_counted(&in);
-        bool is_tombstone = record_decode(cursor_counted(&in), &record) == ERR_OK;
-        CHECK(is_tombstone
-                  ? record.dead
-                  : !local_holds(cleanup->local, store_key_keyspace(name), store_key_slot(name)));
-        if (is_tombstone)
-            local_write_remove_tombstone(cleanup->storage, effects, name, &record);
-        else
-            local_write_committed(cleanup->storage, effects, name, &(struct record){.dead = true});
+        CHECK(!local_holds(cleanup->local, store_key_keyspace(name), store_key_slot(name)));
+        local_write_committed(cleanup->storage, effects, name, &(struct record){.dead = true});
     }
     if (found.length > 0)
         (void)effects_token(effects, EFFECT_DATA);

@@ -6,7 +6,7 @@
 #include "core/strong/cleanup/cleanup.h"
 
 // Continues `cleanup->sweep_scan`, and returns whether it is finished. It removes all records of a
-// slot that this node does not hold, and otherwise only the tombstones. A moved slot with a damaged
+// slot that this node does not hold. A moved slot with a damaged
 // record is taken out of `cleanup->swept`, so that it is swept again.
 bool leftovers_remove(struct cleanup *cleanup, struct effects *effects);
 

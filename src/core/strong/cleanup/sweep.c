@@ -86,42 +86,6 @@ void sweep_on_map(struct cleanup *cleanup)
     cleanup->ask_again_us = 0;
 }
 
-// --- the durable notes of slots that hold tombstones
-
-struct note_key {
-    uint8_t bytes[sizeof NOTE_UNSWEPT - 1 + STORE_KEY_PREFIX_BYTES];
-};
-
-static struct slice note_key_make(struct note_key *out, uint32_t keyspace, unsigned slot)
-{
-    struct store_key prefix;
-    store_key_make(&prefix, keyspace, slot, slice_of(NULL, 0));
-    memcpy(out->bytes, NOTE_UNSWEPT, sizeof NOTE_UNSWEPT - 1);
-    memcpy(out->bytes + sizeof NOTE_UNSWEPT - 1, prefix.bytes, STORE_KEY_PREFIX_BYTES);
-    return slice_of(out->bytes, sizeof out->bytes);
-}
-
-static bool load_note(void *context, struct slice name, struct slice value)
-{
-    struct cursor in = cursor_of(name);
-    (void)value;
-    (void)cursor_bytes(&in, sizeof NOTE_UNSWEPT - 1);
-    uint32_t keyspace = cursor_u32_be(&in);
-    uint16_t slot = cursor_u16_be(&in);
-    if (cursor_finish(&in) == ERR_OK && slot < SLOTS)
-        sweep_add(context, keyspace, slot);
-    return true;
-}
-
-enum err sweep_load(struct cleanup *cleanup)
-{
-    struct note_key first;
-    struct note_key end;
-    return cleanup->storage->data->ops->scan(
-        cleanup->storage->data->self, STORE_META, note_key_make(&first, 0, 0),
-        note_key_make(&end, UINT32_MAX, SLOTS), load_note, cleanup, STORE_PLAIN);
-}
-
 // --- sweeping
 
 static bool is_due(const struct cleanup *cleanup, uint32_t keyspace, unsigned slot)
@@ -179,8 +143,6 @@ static void forget_slots(struct cleanup *cleanup, struct effects *effects)
     struct digests *digests = digests_find(cleanup->storage, keyspace);
     struct slot_set damaged = {0};
     for (unsigned slot = 0; slot_set_find(&cleanup->swept.slots, &slot); slot++) {
-        struct note_key note;
-        effects_remove(effects, EFFECT_DATA, STORE_META, note_key_make(&note, keyspace, slot));
         if (local_holds(cleanup->local, keyspace, slot))
             continue;
         prefix_forget(effects, keyspace, (uint16_t)slot);

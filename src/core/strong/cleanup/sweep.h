@@ -1,5 +1,4 @@
-// Schedules the removal of slots that have moved to other nodes, and of the tombstones that older
-// releases stored.
+// Schedules the removal of slots that have moved to other nodes.
 #ifndef BRUSIO_CORE_STRONG_CLEANUP_SWEEP_H
 #define BRUSIO_CORE_STRONG_CLEANUP_SWEEP_H
 
@@ -7,8 +6,6 @@
 
 // Schedules the slots that the new cluster map has taken from this node.
 void sweep_on_map(struct cleanup *cleanup);
-// Schedules the sweeps that were noted before a restart.
-WARN_UNUSED enum err sweep_load(struct cleanup *cleanup);
 void sweep_tick(struct cleanup *cleanup, struct effects *effects);
 
 #endif

@@ -40,10 +40,9 @@ void intents_release(struct intents *intents)
     buf_release(&intents->stale);
 }
 
-struct stored_note intents_write(struct intents *intents, struct effects *effects,
-                                 enum note_kind kind, struct slice bytes)
+static struct stored_note write_chunks(struct effects *effects, struct stored_note note,
+                                       struct slice bytes)
 {
-    struct stored_note note = {.kind = kind, .sequence = ++intents->sequence};
     struct note_key key;
     for (size_t at = 0, length = 0; at < bytes.length; at += length) {
         length = bytes.length - at;
@@ -53,6 +52,23 @@ struct stored_note intents_write(struct intents *intents, struct effects *effect
                     slice_of(bytes.bytes + at, length));
     }
     return note;
+}
+
+struct stored_note intents_write(struct intents *intents, struct effects *effects,
+                                 enum note_kind kind, struct slice bytes)
+{
+    return write_chunks(effects,
+                        (struct stored_note){.kind = kind, .sequence = ++intents->sequence}, bytes);
+}
+
+struct slice intents_key_prefix(void)
+{
+    return slice_of(note_prefix, sizeof note_prefix);
+}
+
+void intents_write_first(struct effects *effects, struct slice intent)
+{
+    (void)write_chunks(effects, (struct stored_note){.kind = NOTE_INTENT, .sequence = 0}, intent);
 }
 
 void intents_remove(struct effects *effects, struct stored_note note)
@@ -117,7 +133,7 @@ static enum err load_name(struct intents *intents, struct tail *tail, struct sli
     struct tail_entry *old = tail_find(tail, name);
     struct stamp known = old != NULL ? old->write.record.stamp : (struct stamp){0};
     if (RULE(KEEP_MARKS) && stamp_compare(write.record.stamp, known) > 0)
-        tail_put(tail, old, &write)->is_stored_tombstone = error == ERR_OK && write.record.dead;
+        (void)tail_put(tail, old, &write);
     return ERR_OK;
 }
 
@@ -192,7 +208,6 @@ enum err intents_load(struct intents *intents, struct tail *tail, intents_visit 
                       void *context)
 {
     struct loader loader = {.intents = intents, .tail = tail, .visit = visit, .context = context};
-    struct slice prefix = slice_of(note_prefix, sizeof note_prefix);
     struct slice none = slice_of(NULL, 0);
     // A copy of the scan's results, because the store must not be read during a scan.
     struct buf pairs;
@@ -204,13 +219,8 @@ enum err intents_load(struct intents *intents, struct tail *tail, intents_visit 
     while (error == ERR_OK && cursor_left(&in) > 0) {
         struct slice key = cursor_counted(&in);
         struct slice value = cursor_counted(&in);
-        if (slice_begins(key, prefix)) {
-            error = load_chunk(&loader, key, value);
-        } else {
-            // This is the old form of a write intent, whose key is the name of one record.
-            buf_append_counted(&intents->stale, key);
-            error = load_name(intents, tail, key, (struct stamp){0}, none);
-        }
+        error =
+            slice_begins(key, intents_key_prefix()) ? load_chunk(&loader, key, value) : ERR_CORRUPT;
     }
     if (error == ERR_OK)
         error = finish_note(&loader);

@@ -5,8 +5,7 @@
 // identify the uncommitted records (rule 20). A second kind of note holds the replies to a batch's
 // writes (receipts.h).
 //
-// Notes are stored in STORE_MARKS, in chunks, under a prefix that is no keyspace's id. Releases
-// up to commit 27053bd wrote one write intent per record, under the record's store key.
+// Notes are stored in STORE_MARKS, in chunks, under a prefix that is no keyspace's id.
 #ifndef BRUSIO_CORE_STRONG_REPLICATION_INTENTS_H
 #define BRUSIO_CORE_STRONG_REPLICATION_INTENTS_H
 
@@ -33,6 +32,9 @@ void intents_release(struct intents *intents);
 
 struct stored_note intents_write(struct intents *intents, struct effects *effects,
                                  enum note_kind kind, struct slice bytes);
+// For cleanup/migration.h: the prefix of all notes, and a write intent that precedes all others.
+struct slice intents_key_prefix(void);
+void intents_write_first(struct effects *effects, struct slice intent);
 void intents_remove(struct effects *effects, struct stored_note note);
 
 // Schedules a stored write intent for removal by the next intents_remove_stale.

@@ -21,10 +21,6 @@ void local_write_committed(struct storage *storage, struct effects *effects, str
 void local_write_repair(struct storage *storage, struct effects *effects, struct slice name,
                         const struct record *record);
 
-// Removes a tombstone that an older release has written to the store.
-void local_write_remove_tombstone(struct storage *storage, struct effects *effects,
-                                  struct slice name, const struct record *tombstone);
-
 // Remembers the version of a delete, so that a WATCH on an absent key can detect that the key was
 // created and deleted in the meantime (rule 47).
 void local_write_note_delete(struct storage *storage, const struct txn_write *write);

@@ -67,22 +67,36 @@ static struct stamp swept_at(const struct store *store, uint32_t keyspace, uint1
     return cursor_finish(&in) == ERR_OK ? stamp : (struct stamp){0};
 }
 
-void prefix_on_swept(const struct storage *storage, struct effects *effects, uint32_t keyspace,
-                     uint16_t slot, struct stamp greatest)
+static void write_swept(struct effects *effects, uint32_t keyspace, uint16_t slot,
+                        struct stamp greatest)
 {
-    // Batches arrive in order, so a version of this epoch is above everything noted so far.
-    bool is_newest = stamp_epoch(greatest) == local_epoch(storage->local);
-    // What this process noted may not be in the store yet, and the store has what others did.
-    if (!RULE(PREFIX_SWEPT) ||
-        greatest.counter < slot_pasts_deleted(&storage->pasts, keyspace, slot) ||
-        (!is_newest && stamp_compare(greatest, swept_at(storage->data, keyspace, slot)) <= 0))
-        return;
     struct name name = swept_name(keyspace, slot);
     struct buf bytes;
     buf_init(&bytes, STORE_VALUE_BYTES_MAX);
     stamp_encode(&bytes, greatest);
     effects_put(effects, EFFECT_DATA, STORE_META, slice_of_name(&name), buf_slice(&bytes));
     buf_release(&bytes);
+}
+
+void prefix_raise_swept(const struct store *data, struct effects *effects, uint32_t keyspace,
+                        uint16_t slot, struct stamp greatest)
+{
+    if (stamp_compare(greatest, swept_at(data, keyspace, slot)) > 0)
+        write_swept(effects, keyspace, slot, greatest);
+}
+
+void prefix_on_swept(const struct storage *storage, struct effects *effects, uint32_t keyspace,
+                     uint16_t slot, struct stamp greatest)
+{
+    // What this process noted may not be in the store yet, and the store has what others did.
+    if (!RULE(PREFIX_SWEPT) ||
+        greatest.counter < slot_pasts_deleted(&storage->pasts, keyspace, slot))
+        return;
+    // Batches arrive in order, so a version of this epoch is above everything noted so far.
+    if (stamp_epoch(greatest) == local_epoch(storage->local))
+        write_swept(effects, keyspace, slot, greatest);
+    else
+        prefix_raise_swept(storage->data, effects, keyspace, slot, greatest);
 }
 
 void prefix_forget(struct effects *effects, uint32_t keyspace, uint16_t slot)

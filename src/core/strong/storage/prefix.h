@@ -11,6 +11,9 @@ bool prefix_on_map(struct storage *storage, struct effects *effects, node_id sel
 // Notes that a catch-up has completed these slots, before the map lists this node for them.
 void prefix_on_caught_up(struct storage *storage, struct effects *effects, uint32_t keyspace,
                          const struct slot_set *slots);
+// Like prefix_on_swept, for a slot that has no write on its way to the store.
+void prefix_raise_swept(const struct store *data, struct effects *effects, uint32_t keyspace,
+                        uint16_t slot, struct stamp greatest);
 // Certificates of up to this stamp were swept from a slot.
 void prefix_on_swept(const struct storage *storage, struct effects *effects, uint32_t keyspace,
                      uint16_t slot, struct stamp greatest);

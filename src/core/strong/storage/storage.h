@@ -19,13 +19,11 @@
 // Notes beside the records: the number of their keyspace follows.
 #define NOTE_LISTED "prefix:"   // in which slots the node is listed
 #define NOTE_SWEPT "swept:"     // the greatest certificate that went
-#define NOTE_UNSWEPT "unswept:" // the slot holds tombstones that wait for a sweep
 #define NOTE_COUNTS "counts:"   // the number of keys in each slot
 #define NOTE_INDEXED "indexed:" // how far the key index has been built
 #define NOTE_GAPS "gaps:"       // the scrub has removed entries of the key index
 #define NOTE_DIGESTS "digests:" // the digest of each slot
 #define NOTE_LOST "lost:"       // a placeholder, and the readable record that it replaced
-#define NOTE_DONE "done:"       // operations that may be repeated
 
 // No further name is added to `damaged_pairs` once it has this length.
 #define DAMAGED_PAIRS_BYTES 4096u
