@@ -25,6 +25,9 @@ test("a drill and a recovery appear on the cards and in the event log", () =>
         await confirm(page, "Start drill on node 2", "Start drill", /Node 2 will take its replicas offline/);
         await card(page, "Node 2").getByText("drilled", { exact: true }).waitFor();
         await card(page, "default").getByText("2 of 3 copies in sync").waitFor();
+        await card(page, "default").getByText("cannot tolerate a node failure").first().waitFor();
+        // Only a keyspace that accepts writes on one copy gains from the drilled node's vote.
+        await request(here, "PATCH", "/v1/keyspaces/default", { min_in_sync: 1 });
         const notice = card(page, "default").getByText("this keyspace would tolerate 0 more failures");
         await notice.waitFor();
         await waitForEvent(page, /Node 2/);
@@ -32,6 +35,7 @@ test("a drill and a recovery appear on the cards and in the event log", () =>
         await card(page, "Node 2").getByText("up", { exact: true }).waitFor();
         await card(page, "default").getByText("3 of 3 copies in sync").waitFor();
         assert.equal(await notice.count(), 0);
+        await request(here, "PATCH", "/v1/keyspaces/default", { min_in_sync: "auto" });
         assert.ok((await page.getByRole("list", { name: "Events" }).locator("time").count()) > 1);
     }));
 
