@@ -73,6 +73,10 @@
     X(DIRECT_COMMITTED, "direct-committed") /* and sees only committed records */                  \
     X(GROUP_RESULTS, "group-results")       /* each member of a group gets its own results */      \
     X(GROUP_OUTCOME, "group-outcome")       /* a hang-up leaves the other members their replies */ \
+    X(GROUP_ONCE, "group-once")             /* a group that may have run is not dissolved */       \
+    X(GROUP_PAUSE, "group-pause")           /* a group from before a pause is not submitted */     \
+    X(GROUP_HEADER, "group-header")         /* the members of a group have the same header */      \
+    X(RERUN_COMBINED, "rerun-combined")     /* combined writes that fail run again one by one */   \
     X(READ_SNAPSHOT, "read-snapshot")       /* a suspended read continues on a snapshot */         \
     X(YIELD_BALLOT, "yield-ballot")         /* a voter lets another proposer finish its ballot */  \
     X(SYNC_FIRST_MAP, "sync-first-map") /* a new cluster serves once its first map is durable */   \

@@ -1,5 +1,5 @@
-// Pauses and hang-ups of write groups (rules 37 and 100), at moments that the simulator's random
-// faults do not hit. Those pause a node only between two turns.
+// Scenes of write groups (rules 37, 100 and 101) on a simulated cluster, at moments that the random
+// faults rarely or never hit. Those pause a node only between two turns.
 
 #include "broken_rule.h"
 #include "front/resp/server.h"
@@ -11,7 +11,7 @@ enum { LINK_US = 50 * 1000, HANG_UP_STEP_US = LINK_US, HANG_UP_STEPS_MAX = 40 };
 
 struct caller_end {
     struct client_connection *connection; // NULL after the server has closed it
-    char reply[32];
+    char reply[512];
 };
 
 static struct cluster_sim cluster;
@@ -105,8 +105,9 @@ static int start(void **state)
 
 static int finish(void **state)
 {
+    (void)state;
     cluster_sim_release(&cluster);
-    return broken_rule_mend(state);
+    return 0;
 }
 
 // The primary takes the first client's write, and is paused while it reads from the second client.
@@ -129,11 +130,94 @@ TEST_WITH(test_write_group__runs_after_a_short_pause, start, finish)
     assert_string_equal(call(&second, "exists a\r\n"), ":1\r\n");
 }
 
-TEST_WITH(test_write_group__does_not_run_after_a_pause_that_outlasts_the_lease, start, finish)
+static bool (*scene)(void);
+
+static bool scene_goes_wrong(void)
+{
+    start(NULL);
+    bool goes_wrong = scene();
+    cluster_sim_release(&cluster);
+    return goes_wrong;
+}
+
+// The scene must go wrong exactly if the rule is broken.
+static void expect_rule_to_matter(enum rule rule, bool (*goes_wrong)(void))
+{
+    scene = goes_wrong;
+    assert_false(scene_goes_wrong());
+    broken_rule_goes_wrong(rule, scene_goes_wrong);
+}
+
+static bool runs_after_long_pause(void)
 {
     write_before_pause(3 * SECOND_US);
-    assert_string_equal(call(&second, "exists a\r\n"), ":0\r\n");
-    assert_null(first.connection);
+    return strcmp(call(&second, "exists a\r\n"), ":0\r\n") != 0 || first.connection != NULL;
+}
+
+TEST_WITH(test_write_group__does_not_run_after_a_pause_that_outlasts_the_lease, NULL,
+          broken_rule_mend)
+{
+    expect_rule_to_matter(RULE_GROUP_PAUSE, runs_after_long_pause);
+}
+
+static void expect_success(void *context, const struct reply *reply)
+{
+    (void)context;
+    assert_int_equal(reply->error, ERR_OK);
+}
+
+// The group runs, and the failure of a required replica then makes its outcome unknown.
+static bool runs_twice(void)
+{
+    const struct change change = {.kind = CHANGE_MIN_IN_SYNC,
+                                  .keyspace = cluster.newest.keyspaces[0].keyspace.id,
+                                  .min_in_sync = NODES};
+    struct sim_node *follower = &cluster.nodes[(primary->index + 1) % NODES];
+    cluster_sim_request(primary, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
+                        expect_success, NULL);
+    run_for(SECOND_US);
+    sim_node_stop(follower);
+    send_command(&first, "incr a\r\n");
+    send_command(&second, "incr b\r\n");
+    run_for(2 * SECOND_US);
+    sim_node_continue(follower);
+    run_for(10 * SECOND_US);
+    static struct caller_end reader;
+    log_in(&reader);
+    return strcmp(call(&reader, "mget a b\r\n"), "*2\r\n$1\r\n1\r\n$1\r\n1\r\n") != 0;
+}
+
+TEST_WITH(test_write_group__is_not_repeated_after_an_unknown_outcome, NULL, broken_rule_mend)
+{
+    expect_rule_to_matter(RULE_GROUP_ONCE, runs_twice);
+}
+
+static bool mixes_protocols(void)
+{
+    assert_int_equal(call(&second, "hello 3\r\n")[0], '%');
+    send_command(&first, "getdel a\r\n");
+    send_command(&second, "getdel b\r\n");
+    run_for(SECOND_US);
+    return strcmp(first.reply, "$-1\r\n") != 0 || strcmp(second.reply, "_\r\n") != 0;
+}
+
+TEST_WITH(test_write_group__members_keep_their_protocol_versions, NULL, broken_rule_mend)
+{
+    expect_rule_to_matter(RULE_GROUP_HEADER, mixes_protocols);
+}
+
+// The field begins at the last valid bit and ends beyond it, which fails the shared transaction.
+static bool fails_with_neighbor(void)
+{
+    send_command(&first, "append a x\r\n");
+    send_command(&second, "bitfield a set i64 4294967295 1\r\n");
+    run_for(SECOND_US);
+    return strcmp(first.reply, ":1\r\n") != 0 || second.reply[0] != '-';
+}
+
+TEST_WITH(test_write_group__a_failing_write_to_the_same_key_fails_alone, NULL, broken_rule_mend)
+{
+    expect_rule_to_matter(RULE_RERUN_COMBINED, fails_with_neighbor);
 }
 
 // Returns whether a member loses its reply if another one hangs up while a silent follower is being

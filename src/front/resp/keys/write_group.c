@@ -57,7 +57,8 @@ static void on_group_reply(void *context, const struct reply *reply)
         if (group->members[i].client->stream.socket != NULL)
             *group->members[i].joined = NULL;
     // One member would have had to wait, or has canceled the request. It has had no effect.
-    bool is_dissolved = reply->error == ERR_BUSY || reply->error == ERR_TIMEOUT;
+    bool is_dissolved = reply->error == ERR_BUSY || reply->error == ERR_TIMEOUT ||
+                        (reply->error == ERR_UNKNOWN && !RULE(GROUP_ONCE));
     if (group->count == 1)
         client_answer(group->members[0].client, 0, reply);
     else if (reply->error == ERR_OK)
@@ -85,7 +86,7 @@ void write_group_submit(struct resp *resp)
     request.run.is_group = group->count > 1;
     // The process may have been paused since the first members were admitted (rule 37).
     clients_look_for_pause(resp);
-    if (resp->pauses == group->pauses)
+    if (resp->pauses == group->pauses || !RULE(GROUP_PAUSE))
         host_request_part(resp->host, &request, on_group_reply, group);
     else
         on_group_reply(group, &(struct reply){.error = ERR_RETRY});
@@ -98,7 +99,8 @@ static bool group_accepts(const struct write_group *group, const struct grouped_
     struct slice header = slice_of(group->program.bytes, group->header_bytes);
     return group->count < GROUP_MEMBERS_MAX && group->program.length < GROUP_PROGRAM_BYTES_MAX &&
            group->request.keyspace == write->request->keyspace &&
-           slice_equal(slice_of(write->request->value.bytes, write->header_bytes), header);
+           (slice_equal(slice_of(write->request->value.bytes, write->header_bytes), header) ||
+            !RULE(GROUP_HEADER));
 }
 
 static struct write_group *open_group(struct resp *resp, const struct grouped_write *write)
