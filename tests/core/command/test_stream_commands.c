@@ -1,7 +1,11 @@
 // tests/process/test_redis_differential.py compares the replies with Redis'. These tests cover what
 // it cannot: clocks, blocking, approximate trimming and large streams.
+#include "base/check.h"
 #include "command_test.h"
 #include "sim/tree/verify.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 static void set_clock(uint64_t now_ms)
 {
@@ -112,6 +116,22 @@ COMMAND_TEST(test_stream_commands__a_large_backlog_is_delivered_whole)
     EXPECT("xpending s other", "[:3, 1-0, 1-2, [[a, 3]]]");
     EXPECT("xtrim s maxlen 0", ":10050");
     assert_null(verify_collections(memory_source_begin(&fixture.source)));
+}
+
+COMMAND_TEST(test_stream_commands__a_reply_above_the_limit_delivers_nothing)
+{
+    enum { VALUE_BYTES = 4 << 20, ENTRIES = TXN_WRITE_REPLY_BYTES_MAX / VALUE_BYTES + 1 };
+    uint8_t *value = memory_zeroed(1, VALUE_BYTES);
+    const struct slice words[] = {slice_of_text("xadd"), slice_of_text("s"), slice_of_text("1-*"),
+                                  slice_of_text("f"), slice_of(value, VALUE_BYTES)};
+    for (int i = 0; i < ENTRIES; i++)
+        run_arguments((struct arguments){words, sizeof words / sizeof *words});
+    free(value);
+    EXPECT("xgroup create s g 0", "+OK");
+    EXPECT("xreadgroup group g a streams s >", "-ERR the command exceeds a size limit...");
+    assert_non_null(strstr(run_line("xinfo groups s"), "consumers, :0, pending, :0"));
+    run_line("xreadgroup group g a count 1 streams s >");
+    EXPECT("xpending s g", "[:1, 1-0, 1-0, [[a, 1]]]");
 }
 
 COMMAND_TEST(test_stream_commands__xread_plus_returns_the_last_entry)
