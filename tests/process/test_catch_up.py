@@ -1,5 +1,6 @@
 """A member that is still copying optimistic keyspaces is not reported as complete, and gives no partial backup."""
 
+import concurrent.futures
 import os
 import unittest
 
@@ -59,13 +60,16 @@ class CatchUp(cluster.ClusterTest):
         self.nodes.kill(1)
         self.assertEqual(len(self.nodes.client(2).pages("teams/red")), KEYS)
 
-    def test_a_node_that_cannot_finish_serves_but_fails_a_backup(self) -> None:
+    def test_a_node_that_cannot_finish_serves_but_fails_a_backup_and_an_export(self) -> None:
         self.nodes.kill_silently(1)
         self.expect(self.nodes.client(2).put("offline", b"1", keyspace="teams/red"), 201)
-        ran = self.brusio(2, "backup", self.nodes.path("backup"), "--keyspace", "teams")
-        self.assertEqual(ran.status, 5, ran)
-        self.assertIn("cannot fetch the optimistic writes of node 1", ran.errors)
-        self.assertFalse(os.path.exists(self.nodes.path("backup")))
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            runs = {name: pool.submit(self.brusio, 2, name, self.nodes.path(name), "--keyspace", keyspace)
+                    for name, keyspace in (("backup", "teams"), ("export", "teams/red"))}
+        for name, run in runs.items():
+            self.assertEqual(run.result().status, 5, run.result())
+            self.assertIn("cannot fetch the optimistic writes of node 1", run.result().errors)
+            self.assertFalse(os.path.exists(self.nodes.path(name)))
 
 
 class RemovedVoter(cluster.ClusterTest):

@@ -140,7 +140,7 @@ static enum err check_progress(const json_t *start, const json_t *status, struct
         return ERR_OK;
     return errmsg_set(
         detail, ERR_UNAVAILABLE,
-        "the backup would be incomplete, because this node cannot fetch the optimistic "
+        "the result would be incomplete, because this node cannot fetch the optimistic "
         "writes of node %d; see 'brusio nodes', or save this node's own copy with "
         "'brusio bundle export'",
         (int)json_integer_value(json_array_get(json_object_get(status, "awaited"), 0)));

@@ -317,11 +317,19 @@ static enum err export_strong(struct dump *dump, struct errmsg *detail)
     return error;
 }
 
-// An optimistic keyspace is exported from one node, after recent writes have reached every member.
+// An optimistic keyspace is exported from one node. For a file, an administrator makes that node
+// fetch the writes of all running members. Otherwise the export waits until all members agree.
 static enum err export_optimistic(struct dump *dump, struct errmsg *detail)
 {
     struct convergence convergence;
     const struct client *holder;
+    bool has_caught_up = false;
+    enum err error =
+        dump->is_for_server ? ERR_OK : convergence_catch_up(dump->session, &has_caught_up, detail);
+    if (error != ERR_OK)
+        return error;
+    if (has_caught_up)
+        return export_by_listing(dump, detail);
     convergence_init(&convergence, dump->session, DUMP_CONVERGENCE_WAIT_MS);
     dump->may_be_stale = !convergence_await(&convergence, dump->keyspace, &holder);
     convergence_release(&convergence);
