@@ -144,9 +144,11 @@ class AccessTest(cluster.ClusterTest):
             return self.http(token).ask("GET", "/nodes").status
 
         named = self.create_token("named")
-        for number in range(20):
-            self.assertEqual([status("misconfigured"), status(f"brusio_{number:040}")], [401, 401])
+        self.assertEqual({status(f"brusio_{number:040}") for number in range(20)}, {401})
+        self.assertEqual(status("misconfigured"), 401)
+        cluster.wait_for("the repeats are throttled", lambda: 429 in {status("misconfigured") for _ in range(20)})
         self.assertEqual(status(self.nodes.token), 200)
+        self.assertTrue(self.redis(self.nodes.token).ping())
         guesses = (f"guess-{number}" for number in range(1000))
         cluster.wait_for("the root token is throttled like a guess",
                          lambda: {status(next(guesses)) for _ in range(20)} == {429} == {status(self.nodes.token)})

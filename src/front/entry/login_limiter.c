@@ -43,12 +43,14 @@ void login_limiter_add(struct login_limiter *login_limiter, const struct sockadd
         login_limiter->latest_expiry_us = *expiry_us;
 }
 
-void login_limiter_add_distinct(struct login_limiter *login_limiter, const struct sockaddr *address,
+bool login_limiter_add_distinct(struct login_limiter *login_limiter, const struct sockaddr *address,
                                 struct slice given, uint64_t now_us)
 {
     uint64_t *last = &login_limiter->last[bucket_of(login_limiter, address)];
     uint64_t hash = hash64(given, login_limiter->seed) | 1;
-    if (*last != hash)
+    bool is_distinct = *last != hash;
+    if (is_distinct)
         login_limiter_add(login_limiter, address, now_us);
     *last = hash;
+    return is_distinct;
 }

@@ -38,8 +38,8 @@ void login_limiter_add(struct login_limiter *login_limiter, const struct sockadd
                        uint64_t now_us);
 // Records a failed login like login_limiter_add, but does not count a repeat of the last wrong
 // token. A misconfigured program that keeps retrying therefore does not lock out other clients at
-// its address.
-void login_limiter_add_distinct(struct login_limiter *login_limiter, const struct sockaddr *address,
+// its address. Returns false for a repeat.
+bool login_limiter_add_distinct(struct login_limiter *login_limiter, const struct sockaddr *address,
                                 struct slice given, uint64_t now_us);
 
 #endif

@@ -320,6 +320,7 @@ enum err http_server_set_token(struct http_server *server, const char *token, st
         return error;
     server->front.token = slice_of(server->token, length);
     server->front.login_limiter.seed = hash64(server->front.token, 0);
+    server->front.repeat_limiter.seed = server->front.login_limiter.seed;
     server->front.sign_out_limiter.seed = server->front.login_limiter.seed;
     server->front.token_generation++;
     stream_end_revoked(&server->front);

@@ -103,6 +103,7 @@ struct front {
     struct slice token;        // borrowed
     uint64_t token_generation; // incremented whenever the root token is replaced
     struct login_limiter login_limiter;
+    struct login_limiter repeat_limiter; // of wrong tokens that `login_limiter` does not count
     struct login_limiter sign_out_limiter;
     struct table quota_accounts; // owns its nodes (personal_quota.h)
     struct refusals refusals;
