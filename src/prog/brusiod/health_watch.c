@@ -149,6 +149,19 @@ static void log_restore(struct health_watch *watch, const struct host *host)
     watch->cluster = map->cluster;
 }
 
+void health_watch_report_long_turn(struct health_watch *watch, const struct host *host)
+{
+    enum { LOGGED_US = 1000 * 1000 };
+    struct long_turns turns = host_long_turns(host);
+    if (turns.count != watch->long_turns && turns.last_us >= LOGGED_US)
+        log_line(LOG_INFO,
+                 "clients waited while this node was busy for %llu ms; the longest step without "
+                 "a progress report took %llu ms",
+                 (unsigned long long)turns.last_us / 1000,
+                 (unsigned long long)turns.last_gap_us / 1000);
+    watch->long_turns = turns.count;
+}
+
 void health_watch_poll(struct health_watch *watch, const struct host *host, uint64_t now_ms)
 {
     const struct cluster_map *map = host_map(host);

@@ -23,6 +23,7 @@ struct health_watch {
     bool is_short_of_runs;
     uint64_t restore_warning;                     // the hash of the text that was last logged
     unsigned problem_checks[PROBLEM_CAUSE_COUNT]; // the consecutive checks that found each
+    uint64_t long_turns;                          // as last counted
     struct cluster_id cluster;
     struct damage_watch damage;
 };
@@ -30,5 +31,7 @@ struct health_watch {
 // Checks the health reports, at most twice per second. Call it in every iteration of the event
 // loop.
 void health_watch_poll(struct health_watch *watch, const struct host *host, uint64_t now_ms);
+// Logs the last turn of the event loop if it has taken a second or more.
+void health_watch_report_long_turn(struct health_watch *watch, const struct host *host);
 
 #endif
