@@ -154,6 +154,11 @@ class Jobs(seeds.SeedsTest):
         self.assert_found("send-notes", "a crash: job", "--with", "redelivery")
         self.assert_found("withdraw-notes", "was acknowledged and is lost", "--with", "redelivery")
 
+    @seeds.needs_mutants
+    def test_a_combined_or_flushed_pending_pop_is_found(self) -> None:
+        self.assert_found("separate-pops", "job-", "--with", "redelivery")
+        self.assert_found("flush-pops", "pr-flush", "--with", "redelivery,one-primary")
+
     def test_removals_and_stops_of_all_nodes_repeat_no_job(self) -> None:
         self.run_all(seeds.FAST, 1, 6, "--with", "planned-steps,redelivery")
 
