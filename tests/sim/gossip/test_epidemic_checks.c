@@ -146,7 +146,9 @@ TEST_WITH(test_epidemic_checks__find_a_dot_that_is_used_twice, set_up, tear_down
 {
     struct epidemic_peer *peer = &world.peers[0];
     struct space *space = space_of(0);
-    assert_true(space->next > 1);
+    // The check needs a last write that nothing has superseded.
+    epidemic_load_put(&world, peer, 0, 8);
+    assert_null(world.violation);
     peer->witness.written.sequence = space->next - 2;
     epidemic_checks_after_step(&world, peer);
     assert_violation("second operation");
