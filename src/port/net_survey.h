@@ -17,6 +17,7 @@ struct net_survey {
     unsigned peer_count; // at most NET_SEED_ADDRESSES_MAX
     bool is_complete;    // every node that the name resolves to has answered
     bool has_self;       // one of its addresses is this node's own
+    bool is_loopback;    // it has only loopback addresses, as `localhost` does
 };
 
 // Called after each DNS lookup of the host name, and whenever a node answers at one of its

@@ -98,16 +98,6 @@ class NamesTest(cluster.ClusterTest):
         self.assertIn(b"silent", self.resolver.recv(512))
         self.assertLess(told.stop_node(2), ENDS_SECONDS)
 
-    def test_a_name_that_lists_only_the_empty_node_starts_no_cluster(self) -> None:
-        if self.is_outside():
-            return
-        told = self.begin("")
-        told.names = f"seed.test:{told.peer_port(2)}"
-        told.options += ("--init",)
-        told.spawn(2)
-        cluster.wait_for("the node decides", lambda: "no cluster yet" in told.log(2) or " serves" in told.log(2))
-        self.assertIn("must list at least three nodes", told.log(2))
-
 
 if __name__ == "__main__":
     unittest.main()

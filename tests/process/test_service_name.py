@@ -39,12 +39,20 @@ class ServiceName(cluster.ClusterTest):
         self.assertEqual(nodes.client(1).get("key").body, b"value")
 
     def test_bootstrap_waits_until_a_silent_address_is_removed(self) -> None:
-        nodes = self.begin(2)
+        nodes = self.begin(4)
         nodes.publish([(host, NAME) for host in nodes.hosts])
+        for node in 1, 2, 3:
+            nodes.spawn(node)
+        nodes.await_refusal_to_bootstrap(1)
+        nodes.publish([(host, NAME) for host in nodes.hosts[:3]])
+        nodes.await_serving(1, 2, 3)
+
+    def test_a_name_that_lists_only_the_empty_node_starts_no_cluster(self) -> None:
+        nodes = self.begin(1)
+        nodes.publish([(nodes.hosts[0], NAME)])
         nodes.spawn(1)
         nodes.await_refusal_to_bootstrap(1)
-        nodes.publish([(nodes.hosts[0], NAME)])
-        nodes.await_serving(1)
+        self.assertIn("must list at least three nodes", nodes.log(1))
 
     def test_localhost_is_one_node(self) -> None:
         nodes = self.begin(1, "localhost")

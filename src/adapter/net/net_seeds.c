@@ -108,7 +108,7 @@ static void report_survey(const struct net_seed *seed)
 {
     char name[NET_ADDRESS_TEXT_BYTES];
     uint64_t peers[NET_SEED_ADDRESSES_MAX];
-    struct net_survey survey = {.name = name, .peers = peers};
+    struct net_survey survey = {.name = name, .peers = peers, .is_loopback = true};
     struct family ipv4 = {0};
     struct family ipv6 = {0};
     const struct net_endpoint *endpoint = NULL;
@@ -116,6 +116,8 @@ static void report_survey(const struct net_seed *seed)
         struct family *family = strchr(endpoint->address.host, ':') != NULL ? &ipv6 : &ipv4;
         family->count++;
         survey.has_self |= endpoint->is_self;
+        survey.is_loopback &= strncmp(endpoint->address.host, "127.", strlen("127.")) == 0 ||
+                              strcmp(endpoint->address.host, "::1") == 0;
         if (endpoint->peer != 0)
             peers[survey.peer_count++] = endpoint->peer;
         if (endpoint->peer != 0 || endpoint->is_self)

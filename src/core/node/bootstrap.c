@@ -24,7 +24,7 @@ void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *confi
 
 static void record_answers(struct bootstrap *bootstrap, struct slice address,
                            const uint64_t *store_ids, unsigned count, bool is_answered,
-                           bool has_self)
+                           bool is_shared)
 {
     CHECK(count <= NET_SEED_ADDRESSES_MAX);
     for (unsigned i = 0; i < bootstrap->seed_count; i++) {
@@ -32,7 +32,7 @@ static void record_answers(struct bootstrap *bootstrap, struct slice address,
         if (!slice_equal(address, slice_of_text(seed->address)))
             continue;
         seed->is_answered = is_answered;
-        seed->has_self = has_self;
+        seed->is_shared = is_shared;
         seed->store_id_count = count;
         memcpy(seed->store_ids, store_ids, count * sizeof *store_ids);
     }
@@ -46,7 +46,7 @@ void bootstrap_on_met(struct bootstrap *bootstrap, uint64_t store_id, struct sli
 void bootstrap_on_survey(struct bootstrap *bootstrap, const struct net_survey *survey)
 {
     record_answers(bootstrap, slice_of_text(survey->name), survey->peers, survey->peer_count,
-                   survey->is_complete, survey->has_self);
+                   survey->is_complete, survey->has_self && !survey->is_loopback);
 }
 
 // Returns whether the node `store_id` is currently asking to join this node. While this node has no
@@ -74,7 +74,7 @@ static bool has_enough_nodes(const struct bootstrap *bootstrap)
     const uint64_t *other = NULL;
     for (unsigned i = 0; i < bootstrap->seed_count; i++) {
         const struct bootstrap_seed *seed = &bootstrap->seeds[i];
-        if (!seed->has_self)
+        if (!seed->is_shared)
             return true;
         for (unsigned j = 0; j < seed->store_id_count; j++) {
             if (other != NULL && *other != seed->store_ids[j])

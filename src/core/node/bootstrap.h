@@ -10,7 +10,8 @@
 // answer.
 //
 // A name for all nodes may list too few of them, for example only the node that has lost its disk.
-// If `--join` has only such names, at least BOOTSTRAP_NODES_MIN nodes must therefore be empty.
+// If `--join` has only such names, at least BOOTSTRAP_NODES_MIN nodes must therefore be empty. A
+// name with only loopback addresses lists no machines, so it is exempt.
 #ifndef BRUSIO_CORE_NODE_BOOTSTRAP_H
 #define BRUSIO_CORE_NODE_BOOTSTRAP_H
 
@@ -21,8 +22,9 @@
 // One `--join` address.
 struct bootstrap_seed {
     char address[ADDRESS_BYTES_MAX + 1];
-    bool is_answered;                           // every node behind `address` has answered
-    bool has_self;                              // it is a host name that also stands for this node
+    bool is_answered; // every node behind `address` has answered
+    // It is a host name that stands for this node, and may also stand for other machines.
+    bool is_shared;
     uint64_t store_ids[NET_SEED_ADDRESSES_MAX]; // the nodes that answered, except this node
     unsigned store_id_count;
 };
