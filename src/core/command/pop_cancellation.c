@@ -1,5 +1,6 @@
 #include "core/command/pop_cancellation.h"
 
+#include "base/check.h"
 #include "core/tree/bulk.h"
 #include "core/txn/pending_pop.h"
 
