@@ -7,6 +7,15 @@
 //
 // A read must return a value that was current at some time between its arrival and its reply, and
 // an acknowledged write must be on the node that serves from then on.
+//
+// Each mutant removes one clause:
+//  - busy-renews: BUSY does not extend the sender's lease.
+//  - read-during-step: A step runs only the requests that arrived before it read the clock.
+//  - commit-alone: The batch of a long step needs the acknowledgments of its own epoch (rules 14
+//    and 17).
+//
+// Each witness shows that an event is reachable:
+//  - late-reply: A read is answered after the failover.
 
 #define WRITES 3
 #define STEPS 3

@@ -6,13 +6,18 @@
 //
 // Each map continues the shard or changes it. The primary and the follower learn of maps
 // independently, and may skip some. A message may be lost, repeated or delayed for any time.
+//
+// Each mutant removes one clause:
+//  - older-shard: A message from before the shard began is dropped (rule 66).
+//  - newer-epoch: A message of an epoch that the receiver does not know is dropped (rule 66).
+//  - compare-maps: The map decides whether a shard continues, not each node's comparison with its
+//    previous map (rule 66).
 
 #define MAPS 3
 #define WRITES 3
 #define PRIMARY 0
 #define FOLLOWER 1
 
-// Each mutant removes one clause.
 #ifdef MUTANT_OLDER_SHARD
 #define IS_OF_THIS_SHARD(node, sent) true
 #else

@@ -7,6 +7,13 @@
 //
 // Only the rot itself may destroy the last synced copy of the current version, and no in-sync replica
 // serves another version.
+//
+// Each mutant removes one clause:
+//  - promote-unsynced: A learner syncs its copy before its promotion (rule 74).
+//  - sweep-unchecked, sweep-unsynced: A former replica waits until the primary's copy is readable
+//    and synced (rule 74).
+//  - overwrite-copy: A placeholder moves a readable record aside (rule 75).
+//  - restore-any: Only a copy that matches the fingerprint is restored (rule 75).
 
 #define WRITES 3
 #define ABSENT 0
@@ -34,7 +41,6 @@ bool has_rotted, is_excused, may_sweep;
 #define IS_STALE(n) (record[n] != current && record[n] < ROTTEN)
 #define FOLLOWS (role == in_sync || role == learner)
 
-// Each mutant removes one clause.
 #ifdef MUTANT_PROMOTE_UNSYNCED
 #define MAY_PROMOTE true
 #else

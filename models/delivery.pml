@@ -6,6 +6,15 @@
 //
 // The token is never doubled. It is lost only if the gateway fails before it could withdraw the
 // note of a reply that has not arrived. A kill with an intact connection changes nothing.
+//
+// Each mutant removes one clause:
+//  - note-last: The note precedes the last byte of the reply.
+//  - keep-note: The note of an unacknowledged reply is withdrawn.
+//  - confirm-unused: A note that the exit notice does not count is dropped.
+//  - no-cancellation: A push cancels a return that is in doubt.
+//
+// Each witness shows that an event is reachable:
+//  - lost-pop: The token is lost, because the gateway fails before it can withdraw a note.
 
 bool pending = true;
 byte tokens;      // in the list

@@ -3,11 +3,15 @@
 // A page is its version, and the primary's batch n writes version n. The delta of that batch turns
 // version n - 1 into n. Applied to another version, it yields garbage, which the checksum reveals,
 // or by coincidence version n.
+//
+// Each mutant removes one clause:
+//  - unchecked-delta: A follower refuses a delta whose result has the wrong checksum (rule 69).
+//  - unchecked-replay: A replay skips such a delta (rule 70).
+//  - log-first-delta: The first change after a flush is logged whole (rule 70).
 
 #define WRITES 4
 #define GARBAGE 9
 
-// Each mutant removes one clause.
 #ifdef MUTANT_UNCHECKED_DELTA
 #define IS_ACCEPTED true
 #else

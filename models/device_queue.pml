@@ -4,6 +4,16 @@
 // the key once. The decisions are those of the log, which finality.pml covers. Uploads can arrive
 // in any order or repeatedly, and the member can drop its backlog at any step. A set of writes has
 // one bit for each.
+//
+// Each mutant removes one clause:
+//  - backlog-without-quota: A write from the backlog waits for room on its key.
+//  - missing-parent: A member accepts a write only after its parent.
+//  - repeat-known: A member skips the writes of a backlog that it has had.
+//  - forget-sent: A write that was sent ahead stays in the queue.
+//  - admit-hidden: A write stays queued while its decision is hidden.
+//
+// Each witness shows that an event is reachable:
+//  - sent-ahead: The chain becomes final before the device has received a decision.
 
 #define WRITES 4
 #define WINDOW 2

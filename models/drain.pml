@@ -4,6 +4,14 @@
 // need two running nodes. Each node sees the others' health reports late. No wait times out.
 //
 // No pop is pending when its gateway has exited or too few nodes run.
+//
+// Each mutant removes one clause:
+//  - stop-unpermitted: A stop waits for the permission of each running gateway.
+//  - permit-always: A gateway that needs the stopping nodes first confirms its pops.
+//  - pop-after-permit: That gateway also holds further pops.
+//
+// Each witness shows that an event is reachable:
+//  - all-stopped: All nodes exit.
 
 #define NODES 3
 #define ALL_NODES ((1 << NODES) - 1)

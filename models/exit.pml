@@ -6,6 +6,15 @@
 //
 // A notice can arrive at any time after its process has died, any number of times, or never. A voter
 // uses a map before it has synced it, so a restart can take the voter back to an older map.
+//
+// Each mutant removes one clause:
+//  - notice-on-reset: Only the death of a process causes a notice.
+//  - any-incarnation: A notice applies only to the process that the voter's map records.
+//  - keep-notice: A map that records another process ends the effect of a notice.
+//  - forget-grants: A notice leaves the expiry time of the voter's grants unchanged.
+//
+// Each witness shows that an event is reachable:
+//  - early-failover: The deciding voter does not wait for its grant to expire.
 
 #define PROCESSES 3
 

@@ -9,6 +9,18 @@
 //
 // With ROLLBACK, node 0 forgets all its votes once (rule R50). Its floor is above every ballot that
 // any node has promised.
+//
+// Each mutant removes one clause:
+//  - no-quorum: A majority accepts a decision before it spreads.
+//  - no-recovery: A new primary first completes the newest accepted entry.
+//  - break-promise: A voter refuses lower ballots.
+//  - no-catch-up: A primary has all earlier decisions before it decides.
+//  - ignore-base: Only a write that has seen the final value replaces it.
+//  - child-first: A write waits for the one that it is built on.
+//  - new-voters-only: A change of voters needs a majority of the old ones too.
+//  - forgetful-promise: The promises of a rolled-back voter count only after it has accepted a new
+//    entry.
+//  - no-floor: A rolled-back voter refuses all ballots from before the rollback.
 
 #define NODES 3
 #ifndef PRIMARIES

@@ -6,6 +6,15 @@
 // after a delete need not have seen the deleted value.
 //
 // With DAMAGE, the member has had the whole history, and has lost the key.
+//
+// Each mutant removes one clause:
+//  - highest-version: A value is obsolete if another device had seen it and does not list it.
+//  - restore-known: A decision that the member has had is not restored.
+//  - keep-backup: A list names the backup's value if the device had seen its end.
+//  - keep-replayed: A later list replaces the value that an earlier one has restored.
+//
+// Each witness shows that an event is reachable:
+//  - overruled: A lower version wins.
 
 #define DECISIONS 4
 #define DEVICES 2

@@ -3,6 +3,12 @@
 // Four puts and deletes of one key are decided in the order of the log, which finality.pml covers.
 // Each has seen any earlier put, or no value. At any step, the value can expire, and the sweep can
 // remove an expired value. `owner` follows the clients' writes only, and knows nothing of the sweep.
+//
+// Each mutant removes one clause:
+//  - no-marker: The sweep keeps the version of an expired value.
+//  - cancel-once: A delete of a key without a value is final.
+//  - redundant-delete-applies: Such a delete leaves an expired value that it has not seen.
+//  - forget-base: A put of a key without a value must still match its base.
 
 #define WRITES 4
 

@@ -5,6 +5,15 @@
 // request, which may still run, and a crash or a broken connection loses the socket's bytes.
 //
 // Every job is always in the queue, in a pending pop, or at the client.
+//
+// Each mutant removes one clause:
+//  - confirm-sent: A confirmation waits for the acknowledgment of the reply.
+//  - confirm-any-version: A confirmation removes only the pop with its version.
+//  - reuse-undelivered: A series is used again only after all replies were acknowledged.
+//  - reuse-unanswered: A series is not used again after a request without a reply.
+//
+// Each witness shows that an event is reachable:
+//  - repeated-job: A job arrives twice.
 
 #define JOBS 2
 #define REQUESTS 4

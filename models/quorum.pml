@@ -3,6 +3,18 @@
 // One shard has three in-sync replicas. A replica's data is a prefix of the shard's writes, which
 // shard.pml checks, so one number describes it. A map is a single step, because map.pml checks
 // consensus. Any replica can lose power at any time, and return in either durability mode.
+//
+// Each mutant removes one clause:
+//  - minority-commits: A majority syncs a batch before it commits.
+//  - unsynced-note: The lag note is synced before an early acknowledgment.
+//  - unsynced-shrink: The remaining replicas sync before a shrink.
+//  - one-prefix: A recovery compares more prefixes than the lag limit.
+//  - keep-shorter: Only complete replicas stay in sync.
+//  - forget-lag: The map keeps the lag limit of a copy that is set aside.
+//
+// Each witness shows that an event is reachable:
+//  - recovered: A recovery succeeds although one replica has lost the write.
+//  - aside: A recovery uses a copy that was set aside.
 
 #define NODES 3
 #define WRITES 1

@@ -8,6 +8,14 @@
 //
 // With ROLLBACK, node 0 stands for a quorum, whose store is copied and later rolled back while node 2
 // is down. Node 2 must never lose an acknowledged write, and must halt only after a rollback.
+//
+// Each mutant removes one clause:
+//  - shrink-below-minimum: No shrink leaves fewer than min_in_sync replicas (rule 27).
+//  - adopt-any-map: A node halts instead of adopting a map that proves a missed rollback (rule 53).
+//
+// Each witness shows that an event is reachable:
+//  - replaced: Writes continue without a replica.
+//  - halted: The intact node halts.
 
 #define WRITES 3
 #define RESTARTS 3
@@ -16,7 +24,6 @@
 #define COUNT(set) (HAS(set, 0) + HAS(set, 1) + HAS(set, 2))
 #define LACKS(node) (HAS(in_sync, node) && (acknowledged & ~data[node]) != 0)
 
-// Each mutant removes one clause.
 #ifdef MUTANT_SHRINK_BELOW_MINIMUM
 #define MAY_SHRINK ((in_sync & live) != 0)
 #else

@@ -14,13 +14,21 @@
 // With RESENT, node 0 follows node 1, and gets only the newest versions of the batches that it has
 // missed. Its records can become unreadable at any time. Its digest, here a sum with one bit for each
 // version, must always describe what it should have.
+//
+// Each mutant removes one clause:
+//  - repair-early: A repair's answer applies only if the node has every batch that the source had
+//    (rule 62).
+//  - repair-late: It skips a record that was committed after the request (rule 62).
+//  - own-digest: A follower takes the primary's digest when resent batches replace a damaged record
+//    (rule 60).
+//  - trust-source: Only an intact source deletes or downgrades a learner's record (rule 64).
+//  - trust-journal: A learner is complete only if its digest matches (rule 64).
 
 #define WRITES 4
 #define KEY(version) ((version) % 2)
 // The version of a key after the first `count` writes.
 #define EXPECTED(key, count) (KEY(count) == (key) -> (count) : (count) - 1)
 
-// Each mutant removes one clause.
 #ifdef MUTANT_REPAIR_EARLY
 #define HAS_ITS_BATCHES true
 #else

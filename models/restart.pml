@@ -3,6 +3,14 @@
 // Node 0 replicates one write to the nodes 1 and 2. All three are killed at any time, and any one
 // returns with a disk from before the write. Any in-sync node then takes over. No node may serve
 // reads without the write if it was acknowledged.
+//
+// Each mutant removes one clause:
+//  - serve-at-once: A restarted node serves reads only after it has batch 1 of a takeover.
+//  - follower-at-once: That also applies to followers.
+//  - commit-unmarked: The store batch that records a commit also saves the watermarks.
+//
+// Each witness shows that an event is reachable:
+//  - undetected: The saved watermarks alone miss the rollback.
 
 #define BIT(n) (1 << (n))
 #define HAS(set, n) (((set) >> (n)) & 1)

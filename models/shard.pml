@@ -36,6 +36,32 @@
 // Messages are facts that stay true, which covers loss, delay and duplication. Only
 // the last catch-up reply is kept. A node serves until a map fences it, but may order transactions
 // even after that.
+//
+// Each mutant removes one clause:
+//  - gaps: A replica applies batches in order and skips none (B).
+//  - resend-in-parts: A replica applies an epoch's first batch atomically, although its records can
+//    have different versions (B).
+//  - no-marks: A replica records on disk which of its records are uncommitted (C).
+//  - commit-by-live: A commit needs an acknowledgment from every in-sync replica, including those
+//    that are down (D).
+//  - val-by-name: The commit of a batch does not mark a key as committed if a later batch has
+//    overwritten it (D).
+//  - own-tail-only, ignore-joiner: A new primary collects the uncommitted records of the replicas
+//    and of the learner (E).
+//  - tell-in-parts: A new primary merges all uncommitted records of one node atomically (E).
+//  - beside-down: The primary runs no write while an in-sync replica is down (F).
+//  - old-joiner-tail: A node forgets its uncommitted records when it leaves the in-sync set or
+//    becomes a learner (G).
+//  - sync-early, sync-late: A learner applies data copied from the primary only when its own last
+//    batch is the one that was the primary's last at the time of the copy (H).
+//  - cut-range: A retransmission includes all batches up to the primary's newest one (I).
+//  - old-range: A replica ignores a retransmission whose last batch it already has (I).
+//  - range-as-first: A replica treats all records in a retransmission of several batches as part of
+//    the last of those batches (I).
+//
+// Each witness shows that an event is reachable:
+//  - takeover: A new primary recovers two uncommitted batches, and commits a third.
+//  - promoted: A learner catches up, becomes the primary and commits a write.
 
 // A transaction: bits 0 and 1 are the keys that it writes, bits 2 and 3 those that it deletes.
 #define PUT_A 1
@@ -88,7 +114,6 @@
 #define SERVES(node) (!HAS(fenced, node) && HAS(map[epoch[node]].in_sync, node))
 #define MAY_CRASH(node) ((node) == CRASHER && !crashed && newest < EPOCHS)
 
-// Each mutant removes one clause.
 #ifdef MUTANT_GAPS
 #define IS_NEXT(b) true
 #else

@@ -32,6 +32,36 @@
 //
 // To search less, WRITES1 and WRITES2 fix the sets of keys that the two transactions write, and
 // NO_HELD_READ leaves out the read of both keys.
+//
+// Without M, a replica could hold a reply with an uncommitted `a` and the old `b` while the slots
+// part. A client could then see a new `b` and the old `a` elsewhere before that reply is sent, and
+// no serial order would explain both. Without O, a replica that has received T2 but not the earlier
+// T1 under the per-key protocol could hold a reply that shows only T2, and the first batch would
+// release it.
+//
+// Each mutant removes one clause:
+//  - part-by-tail: The primary remembers which batches have a transaction on both slots. The mutant
+//    instead looks for two uncommitted records with the same version (K).
+//  - part-adopted: The slots get separate replica sets only after the writes recovered from earlier
+//    epochs are committed (K).
+//  - part-beside-down: The primary allows the slots to get separate replica sets only while all
+//    replicas are up (K).
+//  - drop-whole-tail: A node that stops replicating one slot keeps its uncommitted records of the
+//    other slot (L).
+//  - hold-across-parting: A waiting reply to a read of both slots is discarded when the slots get
+//    separate replica sets (M).
+//  - forget-old-flights: The first primary after the upgrade collects the uncommitted records of
+//    the per-key protocol (N).
+//  - read-old-flights: A read of an uncommitted record of the per-key protocol waits before it runs
+//    (O).
+//  - read-after-takeover: A read of an uncommitted record of the per-key protocol waits until that
+//    record is committed. In the mutant, the read waits only until the replica has received the new
+//    epoch's first batch (O).
+//
+// Each witness shows that an event is reachable:
+//  - rejoined: A transaction on both slots commits after they have parted and rejoined.
+//  - upgraded: A new primary recovers a record that the per-key protocol left uncommitted, commits
+//    a new batch, and answers a waiting read.
 
 #ifndef EPOCHS
 #define EPOCHS 2
@@ -71,7 +101,6 @@
 #endif
 #define IS_OLD_FLIGHT(k) (tail[KEY(n, k)] != 0 && IS_OLD(version[record[KEY(n, k)]] / 4))
 
-// Each mutant removes one clause.
 #if defined(MUTANT_PART_BY_TAIL)
 #define IS_DRAINED (MINE.committed[0] != 0 && (TAIL_KEYS != BOTH || record[KEY(n, 0)] != record[KEY(n, 1)]))
 #elif defined(MUTANT_PART_ADOPTED)

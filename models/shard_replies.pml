@@ -21,6 +21,20 @@
 // EPOCHS maps take nodes down, bring them up, drop them and move the primary. Messages are facts that
 // stay true, so a request may arrive late, twice, or after its own cancellation. Writes are durable
 // at once.
+//
+// Each mutant removes one clause:
+//  - no-stored-reply: The reply to a write is stored and replicated in the same batch as the write
+//    (P).
+//  - early-reply: A stored reply is returned only when it is committed (P).
+//  - cancel-beside-down: A primary replies that nothing was done only while all in-sync replicas
+//    are up (Q).
+//  - forget-cancel: A primary refuses a request that arrives after its cancellation (R).
+//  - forget-finished: A primary refuses a retry that arrives after the stored reply was removed
+//    (R).
+//
+// Each witness shows that an event is reachable:
+//  - stored-reply: The client gets its element although the first primary has failed and was
+//    dropped. The next primary then deletes the stored reply.
 
 #ifndef EPOCHS
 #define EPOCHS 3
@@ -48,7 +62,6 @@
 #define ALL_LIVE ((MINE.in_sync & ~MINE.live) == 0)
 #define RECEIVES(message) (LEADS && HAS(MINE.sent, message))
 
-// Each mutant removes one clause.
 #ifdef MUTANT_NO_STORED_REPLY
 #define STORES_REPLY false
 #else

@@ -10,6 +10,16 @@
 //  2. If the gateway sends the commands again, neither slot ever commits the first attempt.
 //  3. The outcome is unknown only if the old primary has failed, and a second fault has prevented
 //     the split from draining or dropping it.
+//
+// Each mutant removes one clause:
+//  - split-undrained: A running primary drains before its shard splits.
+//  - split-beside-down: A split removes a down primary from all parts.
+//  - run-in-later-epoch: An attempt does not run after its shard has changed.
+//  - probe-beside-down: A probe waits until a down replica returns or is removed.
+//  - probe-first-only: The gateway asks every part of the shard.
+//
+// Each witness shows that an event is reachable:
+//  - partly-applied: Two faults during the split leave the outcome unknown.
 
 #define PENDING 0
 #define APPLIED 1

@@ -4,6 +4,13 @@
 // seat to Bruno. The primary decides each write in a batch of its own; finality.pml covers the log.
 // A peer receives the final values and the checkpoints in any order, and never gets some of those
 // that were superseded. In every state, both must show Anna on exactly one seat.
+//
+// Each mutant removes one clause:
+//  - separate-parts: The parts of a transaction have one outcome.
+//  - redundant-move: A delete beside a put must match its base.
+//  - no-checkpoint: Decisions are hidden until a checkpoint is complete.
+//  - early-checkpoint: That checkpoint must name all hidden decisions.
+//  - no-retention: A value that a hidden decision supersedes is retained.
 
 #define SEATS 3
 #define BATCHES 3
