@@ -1,7 +1,7 @@
 // Any bytes are a message of the guest port, a guest's credentials, an invitation link, sync
 // records or a grant's name, or they are rejected. A message that is accepted encodes to the same
 // bytes, and nothing passes a signature check.
-#include "adapter/guest/guest_enrollment.h"
+#include "adapter/guest_port/guest_enrollment.h"
 #include "base/check.h"
 #include "cli/client/invitation_link.h"
 #include "core/gossip/keyspace_grant.h"
@@ -9,7 +9,7 @@
 #include "core/guest/guest_contacts.h"
 #include "core/guest/guest_message.h"
 #include "core/guest/guest_view.h"
-#include "core/guest/lost_list.h"
+#include "core/guest/recovery/lost_list.h"
 #include "input.h"
 
 static void try_lost_list(struct slice bytes)

@@ -1,6 +1,6 @@
 // Any text is a proxy's URL or none, and any bytes are its response. A request always fits its
 // buffer.
-#include "adapter/guest/guest_proxy.h"
+#include "adapter/guest_port/guest_proxy.h"
 #include "base/check.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // The decoders of registry entries and control records accept any bytes, and a decoded value
 // encodes to the same bytes. A restore accepts any batch.
 #include "base/check.h"
-#include "registry/transfer.h"
+#include "people/transfer.h"
 
 static void expect_encoded(struct buf *encoded, struct slice value)
 {

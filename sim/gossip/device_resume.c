@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "core/guest/guest_dots.h"
-#include "core/guest/lost_replay.h"
+#include "core/guest/recovery/lost_replay.h"
 
 enum { DEVICE_RESUME_STEP_US = 20 * 1000 };
 

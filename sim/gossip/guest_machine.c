@@ -1,7 +1,7 @@
 #include "sim/gossip/guest_machine.h"
 
 #include "base/check.h"
-#include "core/guest/guest_recovery.h"
+#include "core/guest/recovery/guest_recovery.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,7 +31,8 @@ static void on_guest_wake(void *context, void *argument)
     after_event(machine);
 }
 
-// Does the daemon's part (guest/guest_restore.h). Returns whether there is a new list to upload.
+// Does the daemon's part (guest_service/guest_restore.h). Returns whether there is a new list
+// to upload.
 static bool list_lost_decisions(struct guest_machine *machine)
 {
     const struct gossip *gossip = host_gossip(machine->host);
@@ -293,7 +294,7 @@ void guest_machine_set_aside(struct guest_machine *guest)
     create_stores(guest);
 }
 
-// Stands for the marker files of guest/guest_restore.h.
+// Stands for the marker files of guest_service/guest_restore.h.
 static bool lacks_marker(void *formers, uint64_t space)
 {
     const struct list *list = &((struct guest_formers *)formers)->channels;

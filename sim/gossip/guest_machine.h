@@ -3,7 +3,7 @@
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
 #define BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
 
-#include "core/guest/guest_decisions.h"
+#include "core/guest/recovery/guest_decisions.h"
 #include "host/guest_host.h"
 #include "sim/gossip/guest_links.h"
 #include "sim/ports/clock_sim.h"

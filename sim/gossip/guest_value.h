@@ -3,7 +3,7 @@
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_VALUE_H
 #define BRUSIO_SIM_GOSSIP_GUEST_VALUE_H
 
-#include "core/guest/guest_copy.h"
+#include "core/guest/recovery/guest_copy.h"
 
 // A restored or copied value, which names its source.
 struct guest_value_copy {

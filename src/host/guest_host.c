@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "core/guest/guest_offer.h"
+#include "core/guest/recovery/guest_offer.h"
 
 #include <stdlib.h>
 

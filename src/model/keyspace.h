@@ -8,7 +8,7 @@
 #define KEYSPACE_DEFAULT "default"
 #define KEYSPACE_ANNOTATIONS "annotations"
 // Reserved keyspaces. Clients can neither see nor address them.
-#define KEYSPACE_REGISTRY "_registry" // registry/registry.h
+#define KEYSPACE_REGISTRY "_registry" // people/registry.h
 #define KEYSPACE_CONTROL "_control"   // core/gossip/control.h
 
 // Copies of each key under `consistent` when nobody names a number. More nodes may be wanted than

@@ -12,7 +12,7 @@
 //     live version with the highest number. The result is independent of the order of arrival.
 //  2. Bans and hides filter reads. They do not affect which operations a replica stores.
 //
-// This module does not write. Members publish the records from the registry (registry/registry.h).
+// This module does not write. Members publish the records from the registry (people/registry.h).
 #ifndef BRUSIO_CORE_GOSSIP_CONTROL_H
 #define BRUSIO_CORE_GOSSIP_CONTROL_H
 

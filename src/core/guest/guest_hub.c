@@ -1,8 +1,8 @@
 #include "core/guest/guest_hub.h"
 
 #include "core/guest/guest_directory.h"
-#include "core/guest/guest_recovery.h"
-#include "core/guest/lost_store.h"
+#include "core/guest/recovery/guest_recovery.h"
+#include "core/guest/recovery/lost_store.h"
 
 void guest_hub_init(struct guest_hub *hub, const struct guest_config *config)
 {

@@ -2,7 +2,7 @@
 
 #include "base/rule.h"
 #include "core/guest/guest_dots.h"
-#include "core/guest/guest_former.h"
+#include "core/guest/recovery/guest_former.h"
 #include "core/guest/guest_relay.h"
 #include "core/guest/guest_upload.h"
 #include "core/space/outcome.h"

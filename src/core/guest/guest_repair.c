@@ -4,7 +4,7 @@
 #include "base/rule.h"
 #include "core/gossip/session_talk.h"
 #include "core/guest/guest_batch.h"
-#include "core/guest/guest_recovery.h"
+#include "core/guest/recovery/guest_recovery.h"
 #include "core/space/changes.h"
 #include "core/space/space_revert.h"
 

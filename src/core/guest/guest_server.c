@@ -9,11 +9,11 @@
 #include "core/guest/guest_deletion.h"
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_intake.h"
-#include "core/guest/guest_offer.h"
+#include "core/guest/recovery/guest_offer.h"
 #include "core/guest/guest_pace.h"
 #include "core/guest/guest_repair.h"
 #include "core/guest/guest_keyspaces.h"
-#include "core/guest/lost_store.h"
+#include "core/guest/recovery/lost_store.h"
 #include "core/space/space_damage.h"
 
 #include <stdlib.h>

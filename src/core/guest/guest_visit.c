@@ -6,8 +6,8 @@
 #include "core/guest/guest_deletion.h"
 #include "core/guest/guest_intake.h"
 #include "core/guest/guest_keyspaces.h"
-#include "core/guest/guest_recovery.h"
-#include "core/guest/lost_copy.h"
+#include "core/guest/recovery/guest_recovery.h"
+#include "core/guest/recovery/lost_copy.h"
 
 #include <stdlib.h>
 

@@ -8,7 +8,7 @@
 #ifndef BRUSIO_CORE_GUEST_GUEST_VISIT_H
 #define BRUSIO_CORE_GUEST_GUEST_VISIT_H
 
-#include "core/guest/guest_former.h"
+#include "core/guest/recovery/guest_former.h"
 #include "core/guest/guest_sync.h"
 
 // The synchronization state of one replica that both this guest and the server have.

@@ -91,7 +91,7 @@ void http_server_set_proxies(struct http_server *server, const struct trusted_pr
 // To be polled for readability; it stays the same.
 int http_server_fd(const struct http_server *server);
 
-// Returns the registry of people (registry/registry.h), which the server runs. It is valid until
+// Returns the registry of people (people/registry.h), which the server runs. It is valid until
 // the server is closed.
 struct registry *http_server_registry(const struct http_server *server);
 

@@ -1,7 +1,7 @@
 #include "prog/brusio/join_enrollment.h"
 
-#include "adapter/guest/guest_call.h"
-#include "adapter/guest/guest_enrollment.h"
+#include "adapter/guest_port/guest_call.h"
+#include "adapter/guest_port/guest_enrollment.h"
 #include "base/text.h"
 #include "cli/util/file.h"
 

@@ -2,7 +2,7 @@
 
 #include "adapter/os/file_note.h"
 #include "base/log.h"
-#include "registry/registry.h"
+#include "people/registry.h"
 
 #include <errno.h>
 #include <fcntl.h>

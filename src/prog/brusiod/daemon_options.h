@@ -7,7 +7,7 @@
 #include "base/settings.h"
 #include "front/entry/trusted_proxies.h"
 #include "front/resp/server.h"
-#include "guest/guest_options.h"
+#include "guest_service/guest_options.h"
 #include "model/keyspace.h"
 #include "model/zone.h"
 #include "port/net.h"

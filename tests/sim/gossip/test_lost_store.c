@@ -1,8 +1,8 @@
 // A member takes lists of lost decisions only within their limits, and merges them (rule R45).
 #include "guest_bench.h"
 
-#include "core/guest/lost_merge.h"
-#include "core/guest/lost_store.h"
+#include "core/guest/recovery/lost_merge.h"
+#include "core/guest/recovery/lost_store.h"
 #include "sim/gossip/device_resume.h"
 #include "sim/gossip/guest_probe.h"
 #include "testing.h"

@@ -9,7 +9,7 @@
 #define MODERATION_KEY_PREFIX "moderation/"
 
 // The key of a decision is "moderation/CHANNEL/", one byte for its kind, and the ID of the banned
-// author or of the hidden note (registry/entry.h). A batch has only the decisions that are in
+// author or of the hidden note (people/entry.h). A batch has only the decisions that are in
 // force. Returns NULL for any other key, and for a channel that is not in `channels`.
 static json_t *decision_of(struct slice key, const json_t *channels)
 {

@@ -11,7 +11,7 @@
 #include "core/gossip/control.h"
 #include "front/http/server/offload.h"
 #include "json/members.h"
-#include "registry/registry.h"
+#include "people/registry.h"
 
 #include <stdlib.h>
 

@@ -6,7 +6,7 @@
 #include "core/space/space_change.h"
 #include "front/entry/token.h"
 #include "json/members.h"
-#include "registry/registry.h"
+#include "people/registry.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 
 #include "app/annotations/author_name.h"
 #include "front/http/server/exchange.h"
-#include "registry/repair.h"
+#include "people/repair.h"
 
 #include <jansson.h>
 
@@ -24,7 +24,7 @@ json_t *author_names_read(const struct exchange *exchange, struct slice channel,
 void author_names_put(const struct exchange *exchange, json_t *annotation);
 
 // Reads an author's display name from AUTHOR_NAMES_CHANNEL and returns it as a record for
-// publishing (registry/repair.h). The record's sequence number is the logical clock of the write
+// publishing (people/repair.h). The record's sequence number is the logical clock of the write
 // that set the name.
 repair_name_reader author_names_read_record;
 

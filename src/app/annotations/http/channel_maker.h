@@ -6,7 +6,7 @@
 #define BRUSIO_APP_ANNOTATIONS_HTTP_CHANNEL_MAKER_H
 
 #include "front/http/server/exchange.h"
-#include "registry/person.h"
+#include "people/person.h"
 
 struct channel_maker {
     const char *names[PERSON_GRANTS_MAX]; // borrowed

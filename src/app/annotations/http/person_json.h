@@ -4,7 +4,7 @@
 #define BRUSIO_APP_ANNOTATIONS_HTTP_PERSON_JSON_H
 
 #include "front/http/server/personal.h"
-#include "registry/invitation.h"
+#include "people/invitation.h"
 
 // The person_json_read_* functions return ERR_INVALID or ERR_TOO_LARGE for a bad field, with the
 // reason in `problem`.

@@ -1,5 +1,5 @@
 // /v1/registry: exports the people and moderation decisions for a backup, and restores them
-// (registry/transfer.h).
+// (people/transfer.h).
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_target.h"
 #include "front/http/server/registry_call.h"
@@ -8,7 +8,7 @@
 #include "core/gossip/history.h"
 #include "front/http/server/offload.h"
 #include "json/members.h"
-#include "registry/transfer.h"
+#include "people/transfer.h"
 
 #include <stdlib.h>
 

@@ -9,7 +9,7 @@
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
-#include "registry/registry.h"
+#include "people/registry.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/utf8.h"
-#include "core/guest/lost_replay.h"
+#include "core/guest/recovery/lost_replay.h"
 #include "core/space/forecast.h"
 #include "front/http/server/json_text.h"
 #include "front/http/server/target.h"

@@ -8,7 +8,7 @@
 #include "front/http/server/personal.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
-#include "registry/registry.h"
+#include "people/registry.h"
 
 static void put_person(json_t *answer, const struct person *person)
 {

@@ -6,7 +6,7 @@
 #include "front/http/server/forwarded.h"
 #include "front/http/server/personal.h"
 #include "front/http/server/sign_out.h"
-#include "registry/registry.h"
+#include "people/registry.h"
 
 #include <inttypes.h>
 #include <stdio.h>

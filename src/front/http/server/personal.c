@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "core/gossip/control.h"
 #include "front/entry/token.h"
-#include "registry/registry.h"
+#include "people/registry.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-// Personal tokens, with which a person in the user registry (registry/person.h) accesses the HTTP
+// Personal tokens, with which a person in the user registry (people/person.h) accesses the HTTP
 // API. Their format is:
 //
 //     brusio_person_<person id, 32 digits>_<secret, 64 digits>
@@ -17,7 +17,7 @@
 #define BRUSIO_FRONT_HTTP_SERVER_PERSONAL_H
 
 #include "front/http/server/exchange.h"
-#include "registry/person.h"
+#include "people/person.h"
 
 #define PERSONAL_SECRET_BYTES 32u
 #define PERSONAL_TOKEN_BYTES_MAX 128u

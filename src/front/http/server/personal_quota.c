@@ -5,7 +5,7 @@
 #include "core/gossip/replica.h"
 #include "core/guest/guest_quota.h"
 #include "core/space/space_usage.h"
-#include "registry/person.h"
+#include "people/person.h"
 
 #include <inttypes.h>
 

@@ -1,4 +1,4 @@
-// Runs changes and listings of the registry of people (registry/registry.h) for an HTTP request.
+// Runs changes and listings of the registry of people (people/registry.h) for an HTTP request.
 //
 // Each function calls `then` after the operation has succeeded, and sends the error response
 // otherwise. The operation's argument must be stored in `exchange->work`, which outlives the
@@ -7,7 +7,7 @@
 #define BRUSIO_FRONT_HTTP_SERVER_REGISTRY_CALL_H
 
 #include "front/http/server/exchange.h"
-#include "registry/registry.h"
+#include "people/registry.h"
 
 void registry_call_change(struct exchange *exchange, registry_change *change, void *argument,
                           exchange_step *then);

@@ -12,7 +12,7 @@
 
 #include "front/http/server/exchange.h"
 #include "front/http/server/reporter.h"
-#include "registry/repair.h"
+#include "people/repair.h"
 
 // How large the body of a PUT, POST or PATCH may be.
 enum body_rule {
