@@ -42,7 +42,8 @@ static enum err run_payload(void *context, struct txn *txn, const struct request
     }
 }
 
-static void run(void *context, struct txn *txn, const struct request *request, struct reply *reply)
+static void run_request(void *context, struct txn *txn, const struct request *request,
+                        struct reply *reply)
 {
     if (request_kinds[request->kind].member == MEMBER_ITEM) {
         requests_run(txn, request, reply);
@@ -94,7 +95,7 @@ struct executor executor_open(void)
 {
     struct command_context *context = memory_zeroed(1, sizeof *context);
     families_add_to(&context->table, command_families);
-    return (struct executor){.run = run, .run_task = run_task, .context = context};
+    return (struct executor){.run = run_request, .run_task = run_task, .context = context};
 }
 
 void executor_close(struct executor *executor)

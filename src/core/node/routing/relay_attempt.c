@@ -175,7 +175,7 @@ static void wait_for_link(struct router *router, struct effects *effects, struct
     relay_wait_and_retry(router, effects, relay);
 }
 
-static void try_here(struct router *router, struct effects *effects, struct relay *relay)
+static void try_on_this_node(struct router *router, struct effects *effects, struct relay *relay)
 {
     relay_move(relay, RELAY_HERE);
     note_try(router, relay);
@@ -388,7 +388,7 @@ void relay_try(struct router *router, struct effects *effects, struct relay *rel
     relay->avoids_self = false;
     if (!avoids_self && can_here(router, &relay->request) &&
         !relay_needs_other_primary(router, relay)) {
-        try_here(router, effects, relay);
+        try_on_this_node(router, effects, relay);
         return;
     }
     if (relay->origin_peer != 0 || keyspace == NULL) {

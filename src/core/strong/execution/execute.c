@@ -114,7 +114,8 @@ static size_t share_of(const struct execution *execution, enum memory_share shar
 }
 
 // Runs the request, and returns its view. The reply must wait until the view's batch is committed.
-static struct shard_view run(const struct call *call, bool may_write, struct reply *reply)
+static struct shard_view run_in_transaction(const struct call *call, bool may_write,
+                                            struct reply *reply)
 {
     struct execution *execution = call->execution;
     struct write_prefetch write;
@@ -167,7 +168,7 @@ static enum outcome run_on_primary(const struct call *call)
     // A gateway that is down would leave its commands blocked until their deadline.
     if (call->needs_confirmation && (call->deadline_us == 0 || is_gateway_down(call)))
         return offer(call);
-    const struct shard_view view = run(call, !call->needs_confirmation, &reply);
+    const struct shard_view view = run_in_transaction(call, !call->needs_confirmation, &reply);
     // The trial has failed at its first write, so the command has found something to pop.
     if (reply.error == ERR_RETRY && call->needs_confirmation)
         return offer(call);
@@ -390,7 +391,7 @@ static enum outcome try_read(const struct call *call)
                             : NULL;
     if (read == NULL) {
         struct reply reply;
-        const struct shard_view view = run(call, false, &reply);
+        const struct shard_view view = run_in_transaction(call, false, &reply);
         return finish_read(call, &execution->txn, &reply, &view);
     }
     read_start(read, call->shard, call->slot, call->has_priority, call->effects->now_us);
@@ -414,7 +415,7 @@ static bool fits_shard(const struct call *call)
             (!request_is_write(request) || request->run.epoch >= call->shard->epoch));
 }
 
-static enum outcome try_call(struct call *call)
+static enum outcome try_request(struct call *call)
 {
     const struct request *request = call->request;
     if (request->consistency != CONSISTENCY_LOCAL &&
@@ -491,7 +492,7 @@ static enum outcome try_waiter(struct execution *execution, struct effects *effe
                         .needs_confirmation =
                             needs_confirmation(execution, effects->now_us, waiter)};
     CHECK(waiter->state != WAITER_FETCHING);
-    enum outcome outcome = waiter->has_lost_primary ? refuse(&call, ERR_RETRY) : try_call(&call);
+    enum outcome outcome = waiter->has_lost_primary ? refuse(&call, ERR_RETRY) : try_request(&call);
     // If the confirmed command had to wait as long again, it would need another confirmation, and
     // would never run.
     if (outcome == OFFERED && waiter->state != WAITER_BLOCKED)
@@ -615,7 +616,7 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
     // Read now, because sending the reply frees `request`.
     bool is_listing = request->kind == REQUEST_LIST;
     bool is_queued = !is_listing && must_join_backlog(&call);
-    enum outcome outcome = is_queued ? PARKED : try_call(&call);
+    enum outcome outcome = is_queued ? PARKED : try_request(&call);
     if (is_queued)
         note_backlog(execution, effects);
     if (must_wait(outcome))

@@ -67,8 +67,8 @@ void database_limit_set(struct client *client, const struct keyspace_options *op
     client->task.work = update;
     client->task.end_work = free;
     client_then(client, finish);
-    client_ask(client, 0, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
-               respond_change);
+    client_submit(client, 0, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
+                  respond_change);
 }
 
 // --- the node's settings

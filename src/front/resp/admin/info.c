@@ -427,7 +427,7 @@ static void ask_for_key_counts(struct client *client)
         if (key_count_is_possible(client, request.keyspace))
             key_count_ask(client, i, request.keyspace, &all, respond_keys);
         else if (database.is_here)
-            client_ask(client, i, &request, respond_keys);
+            client_submit(client, i, &request, respond_keys);
     }
 }
 

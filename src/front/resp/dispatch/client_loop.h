@@ -9,7 +9,7 @@
 #include "front/resp/connection/client.h"
 
 // Takes ownership of the socket. After client_end, the client frees itself once all requests that
-// it submitted with client_ask have been answered.
+// it submitted with client_submit have been answered.
 void client_open(struct resp *resp, struct resp_listener *listener, void *socket);
 // Like client_open, for a socket that has no listener and reports no events.
 struct client *client_new(struct resp *resp, enum port_kind kind, const struct client_net_ops *ops,

@@ -130,7 +130,7 @@ static void ask_some(struct client *client)
     client_then(client, take_some);
     for (unsigned i = 0; i < CLIENT_ASKED_MAX && each->next < count; i++) {
         request.key = client_argument(client, each->next++);
-        client_ask(client, i, &request, each_key_respond);
+        client_submit(client, i, &request, each_key_respond);
     }
 }
 

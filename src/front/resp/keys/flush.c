@@ -80,7 +80,7 @@ static void flush_at_once(struct client *client, uint32_t keyspace)
                               .keyspace = keyspace,
                               .run.for_primary = true,
                               .value = buf_slice(&program)};
-    client_ask(client, 0, &request, respond_flushed);
+    client_submit(client, 0, &request, respond_flushed);
     buf_release(&program);
 }
 
@@ -91,7 +91,7 @@ static void delete_some(struct client *client)
     struct list_entry entry;
     for (unsigned i = 0; i < CLIENT_ASKED_MAX && list_entry_next(&flush->in, &entry); i++) {
         request.key = entry.key;
-        client_ask(client, i, &request, respond_delete);
+        client_submit(client, i, &request, respond_delete);
     }
 }
 
@@ -140,7 +140,7 @@ static void search_some_slots(struct client *client, const struct map_keyspace *
         size_t count = take_slots_of_shard(&flush->unsearched_slots, keyspace, list);
         const struct request request =
             pop_search_request(flush->keyspace, slot_list_of(list, 0, count));
-        client_ask(client, i, &request, respond_searched);
+        client_submit(client, i, &request, respond_searched);
     }
 }
 
@@ -155,7 +155,7 @@ static void discard_some_pops(struct client *client)
         const struct request request =
             pop_settlement_request(flush->keyspace, (uint16_t)slot, buf_slice(&value));
         slot_set_remove(&flush->pop_slots, slot);
-        client_ask(client, i, &request, respond_discarded);
+        client_submit(client, i, &request, respond_discarded);
     }
     buf_release(&value);
 }
@@ -226,7 +226,7 @@ static void go_on(struct client *client)
                               .keyspace = flush->keyspace,
                               .list.cursor = flush->next,
                               .list.limit = LIST_LIMIT_MAX};
-    client_ask(client, 0, &request, respond_flush_page);
+    client_submit(client, 0, &request, respond_flush_page);
 }
 
 static void flush_begin(struct client *client, uint32_t first, uint32_t end)

@@ -17,7 +17,7 @@ void key_count_ask(struct client *client, unsigned place, uint32_t keyspace,
                                     .keyspace = keyspace,
                                     .slot = (uint16_t)slot_set_next(slots, 0),
                                     .value = buf_slice(&bytes)};
-    client_ask(client, place, &request, respond);
+    client_submit(client, place, &request, respond);
     buf_release(&bytes);
 }
 

@@ -87,7 +87,7 @@ static void continue_creation(struct client *client)
         struct change change = next_change(client->resp, client->database);
         struct request request = {.kind = REQUEST_CHANGE, .change = &change};
         client_then(client, continue_creation);
-        client_ask_unscoped(client, &request, respond_change);
+        client_submit_unscoped(client, &request, respond_change);
         return;
     }
     client_step *next = exists ? creation->succeed : creation->fail;

@@ -45,7 +45,7 @@ static void look(struct client *client)
     struct request request = {
         .kind = REQUEST_LIST, .list.cursor = {.slot = choice->slot}, .list.limit = PAGE_KEYS};
     if (client_keyspace(client, &request.keyspace))
-        client_ask(client, 0, &request, respond_random_key_page);
+        client_submit(client, 0, &request, respond_random_key_page);
 }
 
 static void handle_randomkey(struct client *client)

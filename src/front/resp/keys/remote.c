@@ -177,7 +177,7 @@ static void submit_write(struct client *client)
     if (remote->view.count > 0)
         request.item.condition = remote->view.keys[0].exists ? CONDITION_PRESENT : CONDITION_ABSENT;
     request.outcome_wait = OUTCOME_WAIT_ALWAYS;
-    client_ask(client, 0, &request, respond_commit);
+    client_submit(client, 0, &request, respond_commit);
 }
 
 static void run_command(struct client *client)
@@ -227,7 +227,7 @@ static void read_keys(struct client *client)
     client_then(client, read_keys);
     for (unsigned i = 0; i < CLIENT_ASKED_MAX && remote->next < remote->view.count; i++) {
         request.key = remote->view.keys[remote->next++].text;
-        client_ask(client, i, &request, respond_read);
+        client_submit(client, i, &request, respond_read);
     }
 }
 

@@ -29,7 +29,7 @@ static void ask_store(struct client *client, struct arguments arguments, client_
     if (program.overflown)
         respond(client, 0, &(struct reply){.error = ERR_TOO_LARGE});
     else
-        client_ask_unscoped(client, &request, respond);
+        client_submit_unscoped(client, &request, respond);
     buf_release(&program);
 }
 

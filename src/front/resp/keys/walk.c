@@ -190,7 +190,7 @@ static void ask_page(struct client *client)
     if (request.list.prefix.length > KEY_BYTES_MAX)
         request.list.prefix.length = KEY_BYTES_MAX;
     if (client_keyspace(client, &request.keyspace))
-        client_ask(client, 0, &request, respond_walk_page);
+        client_submit(client, 0, &request, respond_walk_page);
 }
 
 static struct walk *walk_begin(struct client *client, const struct walk *first)

@@ -97,7 +97,7 @@ static void watch_some(struct client *client)
         client_then(client, watch_some);
         for (unsigned i = 0; i < CLIENT_ASKED_MAX && watching->next < count; i++) {
             request.key = client_argument(client, watching->next++);
-            client_ask(client, i, &request, respond_watch);
+            client_submit(client, i, &request, respond_watch);
         }
     }
 }

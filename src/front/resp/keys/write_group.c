@@ -119,8 +119,8 @@ static struct write_group *open_group(struct resp *resp, const struct grouped_wr
     return group;
 }
 
-void write_group_ask(struct client *client, const struct grouped_write *write,
-                     client_respond *respond, struct write_group **joined)
+void write_group_join_or_submit(struct client *client, const struct grouped_write *write,
+                                client_respond *respond, struct write_group **joined)
 {
     struct resp *resp = client->resp;
     const struct request *request = write->request;
@@ -130,7 +130,7 @@ void write_group_ask(struct client *client, const struct grouped_write *write,
     const struct strong *strong = host_strong(resp->host);
     if (resp->write_group == NULL &&
         (strong == NULL || !strong_takes_groups(strong, request->keyspace, request->slot))) {
-        client_ask(client, 0, request, respond);
+        client_submit(client, 0, request, respond);
         return;
     }
     struct request room;

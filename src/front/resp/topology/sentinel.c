@@ -265,8 +265,8 @@ static void sentinel_failover(struct client *client)
     }
     log_line(LOG_INFO, "\"%s\" has requested a handover to node %u with SENTINEL FAILOVER",
              access_name(&client->access), change.node);
-    client_ask_unscoped(client, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
-                        respond_failover);
+    client_submit_unscoped(client, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
+                           respond_failover);
 }
 
 static void sentinel_myid(struct client *client)
