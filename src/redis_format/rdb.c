@@ -1,9 +1,9 @@
 #include "redis_format/rdb.h"
 
 #include "base/integer.h"
+#include "redis_format/rdb_checksum.h"
 
 #define SIGN_BIT (UINT64_C(1) << 63)
-#define CRC_POLYNOMIAL UINT64_C(0x95ac9329ac4bc9b5)
 
 enum {
     // The top two bits of a length's first byte, or the whole byte, select its encoding.
@@ -20,51 +20,6 @@ enum {
     CHECKSUM_BYTES = 8,
 };
 
-// A checksum is a polynomial over GF(2) whose highest bit is the coefficient of x^0.
-static uint64_t multiply_by_x(uint64_t polynomial)
-{
-    return polynomial >> 1 ^ ((polynomial & 1) != 0 ? CRC_POLYNOMIAL : 0);
-}
-
-// A CRC is linear, so only the entries for single bits are computed from the polynomial. Every
-// other entry is the XOR of such entries.
-void rdb_checksum_make_table(uint64_t table[256])
-{
-    uint64_t entry = 1;
-    table[0] = 0;
-    for (unsigned bit = 128; bit > 0; bit /= 2) {
-        entry = multiply_by_x(entry);
-        for (unsigned byte = 0; byte < 256; byte += 2 * bit)
-            table[byte + bit] = table[byte] ^ entry;
-    }
-}
-
-uint64_t rdb_checksum_add(const uint64_t table[256], uint64_t sum, struct slice bytes)
-{
-    for (size_t i = 0; i < bytes.length; i++)
-        sum = table[(uint8_t)sum ^ bytes.bytes[i]] ^ sum >> 8;
-    return sum;
-}
-
-static uint64_t multiply_polynomials(uint64_t left, uint64_t right)
-{
-    uint64_t product = 0;
-    for (; left != 0; left <<= 1, right = multiply_by_x(right))
-        product ^= (left & SIGN_BIT) != 0 ? right : 0;
-    return product;
-}
-
-// Each later byte multiplies the first checksum by x^8.
-uint64_t rdb_checksum_join(uint64_t first, uint64_t second, uint64_t second_length)
-{
-    for (uint64_t power = SIGN_BIT >> 8; second_length > 0; second_length /= 2) {
-        if (second_length % 2 == 1)
-            first = multiply_polynomials(first, power);
-        power = multiply_polynomials(power, power);
-    }
-    return first ^ second;
-}
-
 static uint64_t little_endian(struct slice bytes)
 {
     uint64_t value = 0;
@@ -77,8 +32,8 @@ static uint64_t little_endian(struct slice bytes)
 
 void rdb_reader_init(struct rdb_reader *reader, struct input input, uint64_t now_ms)
 {
-    *reader = (struct rdb_reader){.input = input, .now_ms = now_ms, .expansion_left = UINT64_MAX};
-    rdb_checksum_make_table(reader->checksum_table);
+    *reader = (struct rdb_reader){
+        .input = input, .now_ms = now_ms, .expansion_left = UINT64_MAX, .updates_checksum = true};
 }
 
 void rdb_fail(struct rdb_reader *reader, enum err error)
@@ -105,7 +60,8 @@ struct slice rdb_read_bytes(struct rdb_reader *reader, size_t length)
     bytes.length = length;
     input_skip(&reader->input, length);
     reader->offset += length;
-    reader->checksum = rdb_checksum_add(reader->checksum_table, reader->checksum, bytes);
+    if (reader->updates_checksum)
+        reader->checksum = rdb_checksum_add(reader->checksum, bytes);
     return bytes;
 }
 
@@ -263,10 +219,8 @@ void rdb_append_integer_string(struct buf *out, uint64_t number)
 
 void rdb_payload_finish(struct buf *out, uint64_t version)
 {
-    uint64_t table[256];
-    rdb_checksum_make_table(table);
     rdb_append_little_endian(out, version, VERSION_BYTES);
-    rdb_append_little_endian(out, rdb_checksum_add(table, 0, buf_slice(out)), CHECKSUM_BYTES);
+    rdb_append_little_endian(out, rdb_checksum_add(0, buf_slice(out)), CHECKSUM_BYTES);
 }
 
 bool rdb_payload_open(struct rdb_reader *reader, struct slice payload, uint64_t now_ms)
@@ -279,8 +233,9 @@ bool rdb_payload_open(struct rdb_reader *reader, struct slice payload, uint64_t 
     uint64_t checksum = little_endian(slice_of(payload.bytes + checked.length, CHECKSUM_BYTES));
     input_init_slice(&input, body);
     rdb_reader_init(reader, input, now_ms);
+    reader->updates_checksum = false;
     reader->version = little_endian(slice_of(payload.bytes + body.length, VERSION_BYTES));
     // Redis writes a checksum of 0 when checksums are disabled.
     return reader->version <= RDB_VERSION_VALKEY_9 &&
-           (checksum == 0 || checksum == rdb_checksum_add(reader->checksum_table, 0, checked));
+           (checksum == 0 || checksum == rdb_checksum_add(0, checked));
 }

@@ -67,12 +67,6 @@ enum {
 // The name of an auxiliary field that marks the file as Brusio's. Redis ignores it.
 #define RDB_WRITER_MARK "brusio-export"
 
-// The checksum is CRC-64/Jones, reflected. Its initial value is 0.
-void rdb_checksum_make_table(uint64_t table[256]);
-uint64_t rdb_checksum_add(const uint64_t table[256], uint64_t sum, struct slice bytes);
-// Returns the checksum of two consecutive parts, given that of each part.
-uint64_t rdb_checksum_join(uint64_t first, uint64_t second, uint64_t second_length);
-
 struct rdb_reader {
     struct input input;
     uint64_t version;
@@ -82,7 +76,7 @@ struct rdb_reader {
     uint64_t checksum;       // CRC-64 of the bytes read so far
     enum err error;          // ERR_INVALID for malformed or truncated input
     bool is_truncated;
-    uint64_t checksum_table[256];
+    bool updates_checksum; // false for a DUMP payload, which is verified before it is read
 };
 
 // Initializes a reader that takes ownership of `input`. When it is done, the caller must call

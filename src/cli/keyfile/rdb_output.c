@@ -1,5 +1,7 @@
 #include "cli/keyfile/rdb_output.h"
 
+#include "redis_format/rdb_checksum.h"
+
 #include <errno.h>
 #include <inttypes.h>
 
@@ -22,7 +24,6 @@ void rdb_output_init(struct rdb_output *output, FILE *file)
 {
     *output = (struct rdb_output){.version = RDB_VERSION_REDIS_5, .file = file};
     buf_init(&output->pending, SIZE_MAX);
-    rdb_checksum_make_table(output->checksum_table);
     seek_output(output, RDB_HEADER_BYTES);
 }
 
@@ -40,7 +41,7 @@ void rdb_output_require(struct rdb_output *output, uint64_t version)
 static void write_pending_records(struct rdb_output *output)
 {
     struct slice records = buf_slice(&output->pending);
-    output->checksum = rdb_checksum_add(output->checksum_table, output->checksum, records);
+    output->checksum = rdb_checksum_add(output->checksum, records);
     output->length += records.length;
     write_output(output, records);
     buf_clear(&output->pending);
@@ -75,7 +76,7 @@ void rdb_output_finish(struct rdb_output *output)
         buf_append_format(&header, "REDIS%04" PRIu64, output->version);
     buf_append_u8(&output->pending, RDB_OPCODE_END);
     write_pending_records(output);
-    uint64_t of_header = rdb_checksum_add(output->checksum_table, 0, buf_slice(&header));
+    uint64_t of_header = rdb_checksum_add(0, buf_slice(&header));
     rdb_append_little_endian(&output->pending,
                              rdb_checksum_join(of_header, output->checksum, output->length), 8);
     write_output(output, buf_slice(&output->pending));

@@ -17,7 +17,6 @@ struct rdb_output {
     FILE *file;        // borrowed
     uint64_t length;   // of the records in the file
     uint64_t checksum; // of the same bytes
-    uint64_t checksum_table[256];
 };
 
 void rdb_output_init(struct rdb_output *output, FILE *file);
