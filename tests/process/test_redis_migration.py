@@ -118,6 +118,12 @@ class MigrationTest(test_redis.RedisTest):
         copy_keys(self.target, self.source)
         self.assertEqual(contents(self.source), expected)
 
+    def test_a_collection_of_several_batches_is_restored(self) -> None:
+        fields = {b"field%d" % number: b"%d" % number * 100_000 for number in range(100, 170)}
+        self.source.hset("hash", mapping=fields)
+        self.target.restore("hash", 0, self.source.dump("hash"))
+        self.assertTrue(self.target.hgetall("hash") == fields)
+
     def test_a_refused_restore_changes_nothing(self) -> None:
         self.target.set("key", "old")
         self.source.rpush("large", b"x" * (9 << 20))

@@ -1,6 +1,7 @@
 #include "core/command/dump.h"
 
 #include "core/command/dump_stream.h"
+#include "core/tree/chunk_loader.h"
 #include "core/tree/hash.h"
 #include "core/tree/sorted_set.h"
 #include "core/tree/staging.h"
@@ -81,12 +82,16 @@ void dump_write(struct txn *txn, const struct key *key, struct buf *out)
 
 // --- RESTORE
 
+// The items of a collection are added in batches of about this size.
+enum { ITEM_BATCH_BYTES = 16 << 20 };
+
 struct restoration {
     struct txn *txn;
     struct key *key;
     uint64_t expiry_ms;
     struct rdb_value value;
     uint64_t bytes;
+    struct buf items; // encoded as in a chunk, and not yet added to `collection`
     struct collection collection;
     struct paged_string string;
 };
@@ -100,6 +105,20 @@ static enum err measure_item(void *context, const struct chunk_item *item)
     return fits ? ERR_OK : ERR_TOO_LARGE;
 }
 
+static enum err measure_and_keep_item(void *context, const struct chunk_item *item)
+{
+    struct restoration *restoration = context;
+    if (value_type_is_collection((uint8_t)restoration->value.type))
+        chunk_append_item(&restoration->items, item);
+    return measure_item(context, item);
+}
+
+static void add_kept_items(struct restoration *restoration)
+{
+    (void)chunk_loader_add(&restoration->collection, cursor_of(buf_slice(&restoration->items)));
+    buf_clear(&restoration->items);
+}
+
 static enum err store_item(void *context, const struct chunk_item *item)
 {
     struct restoration *restoration = context;
@@ -108,8 +127,10 @@ static enum err store_item(void *context, const struct chunk_item *item)
         key_put(txn, restoration->key, VALUE_STRING, item->value, restoration->expiry_ms);
     else if (restoration->value.type == VALUE_LONG_STRING)
         staging_add_piece(txn, &restoration->string, item);
-    else if (!staging_add_item(&restoration->collection, item))
-        txn_fail(txn, ERR_INVALID);
+    else
+        chunk_append_item(&restoration->items, item);
+    if (restoration->items.length >= ITEM_BATCH_BYTES)
+        add_kept_items(restoration);
     return txn->error;
 }
 
@@ -135,25 +156,52 @@ enum err dump_check(struct txn *txn, struct key *key, struct slice payload)
     return read_payload(&(struct restoration){.txn = txn, .key = key}, payload, measure_item);
 }
 
-// The first pass over the payload only checks it, so that an error leaves the key unchanged.
+static enum err restore_long_string(struct restoration *restoration, struct slice payload)
+{
+    restoration->string = key_new_paged(restoration->txn, restoration->key);
+    enum err error = read_payload(restoration, payload, store_item);
+    key_put_paged(restoration->txn, restoration->key, &restoration->string, restoration->expiry_ms);
+    return error;
+}
+
+// A collection needs a second pass over the payload only if the first could not keep all items.
+static enum err restore_collection(struct restoration *restoration, struct slice payload)
+{
+    struct txn *txn = restoration->txn;
+    struct key *key = restoration->key;
+    collection_open_new(txn, key->text, restoration->value.type, &restoration->collection);
+    restoration->collection.expiry_ms = restoration->expiry_ms;
+    if (restoration->items.overflown) {
+        buf_release(&restoration->items);
+        buf_init(&restoration->items, ITEM_BATCH_BYTES + CHUNK_BYTES_MAX);
+        enum err error = read_payload(restoration, payload, store_item);
+        if (error != ERR_OK)
+            txn_fail(txn, error);
+    }
+    add_kept_items(restoration);
+    enum err error = txn->error;
+    (void)collection_close(&restoration->collection);
+    (void)key_stat(txn, key->text, key);
+    return error;
+}
+
+static enum err restore_checked(struct restoration *restoration, struct slice payload)
+{
+    if (restoration->value.type == VALUE_STRING)
+        return read_payload(restoration, payload, store_item);
+    if (restoration->value.type == VALUE_LONG_STRING)
+        return restore_long_string(restoration, payload);
+    return restore_collection(restoration, payload);
+}
+
+// The first pass over the payload writes nothing, so that an error leaves the key unchanged.
 enum err dump_restore(struct txn *txn, struct key *key, struct slice payload, uint64_t expiry_ms)
 {
     struct restoration restoration = {.txn = txn, .key = key, .expiry_ms = expiry_ms};
-    enum err error = read_payload(&restoration, payload, measure_item);
-    if (error != ERR_OK)
-        return error;
-    if (restoration.value.type == VALUE_STRING)
-        return read_payload(&restoration, payload, store_item);
-    if (restoration.value.type == VALUE_LONG_STRING) {
-        restoration.string = key_new_paged(txn, key);
-        error = read_payload(&restoration, payload, store_item);
-        key_put_paged(txn, key, &restoration.string, expiry_ms);
-        return error;
-    }
-    collection_open_new(txn, key->text, restoration.value.type, &restoration.collection);
-    restoration.collection.expiry_ms = expiry_ms;
-    error = read_payload(&restoration, payload, store_item);
-    (void)collection_close(&restoration.collection);
-    (void)key_stat(txn, key->text, key);
+    buf_init(&restoration.items, ITEM_BATCH_BYTES);
+    enum err error = read_payload(&restoration, payload, measure_and_keep_item);
+    if (error == ERR_OK)
+        error = restore_checked(&restoration, payload);
+    buf_release(&restoration.items);
     return error;
 }

@@ -32,7 +32,12 @@ static bool is_overfull(const struct pager *pager, size_t size, unsigned count)
     return size > PAGE_SPLIT_BYTES || (entries_max != 0 && count > entries_max);
 }
 
-bool balance_is_overfull(const struct pager *pager, const struct page *page)
+bool balance_leaf_is_overfull(const struct tree *tree, size_t size, unsigned count)
+{
+    return is_overfull(tree->pager, size, count);
+}
+
+static bool balance_is_overfull(const struct pager *pager, const struct page *page)
 {
     return is_overfull(pager, page_size(page), page->count);
 }

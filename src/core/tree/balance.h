@@ -24,8 +24,8 @@ bool balance_put_in_place(struct tree_cursor *cursor, const struct entry *entry,
 // The function invalidates the cursor.
 void balance_remove(struct tree_cursor *cursor, unsigned depth, unsigned end, uint64_t weight);
 
-// Returns whether balance_store would split the page.
-bool balance_is_overfull(const struct pager *pager, const struct page *page);
+// Returns whether balance_store would split a leaf of `size` bytes and `count` entries.
+bool balance_leaf_is_overfull(const struct tree *tree, size_t size, unsigned count);
 
 // Replaces the root with an encoded page, or with nothing. Returns false if the page is malformed.
 bool balance_set_root(struct tree *tree, struct slice bytes);

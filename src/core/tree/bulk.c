@@ -58,22 +58,24 @@ static bool is_less(const struct bulk *keys, size_t left, size_t right)
     return order < 0;
 }
 
-// Returns the indexes of the keys in the order of a TREE_HASHED tree. The caller frees the result.
-static struct hashed *sort_by_hash(const struct tree *tree, const struct bulk *keys)
+// Returns the indexes of the keys from `first` on, in the order of a TREE_HASHED tree. The caller
+// frees the result.
+static struct hashed *sort_by_hash(const struct tree *tree, const struct bulk *keys, size_t first)
 {
     CHECK(keys->count <= UINT32_MAX);
-    struct hashed *order = memory_new(keys->count * sizeof *order);
-    struct hashed *spare = memory_new(keys->count * sizeof *spare);
-    for (size_t i = 0; i < keys->count; i++) {
-        order[i] = (struct hashed){search_hash(tree, key_at(keys, i)), (uint32_t)i};
+    size_t count = keys->count - first;
+    struct hashed *order = memory_new(count * sizeof *order);
+    struct hashed *spare = memory_new(count * sizeof *spare);
+    for (size_t i = first; i < keys->count; i++) {
+        order[i - first] = (struct hashed){search_hash(tree, key_at(keys, i)), (uint32_t)i};
         progress_count(tree->pager->txn->setting.progress);
     }
     for (unsigned shift = 0; shift < 8 * TREE_HASH_BYTES; shift += 2 * RADIX_BITS) {
-        sort_by_digit(order, keys->count, shift, spare);
-        sort_by_digit(spare, keys->count, shift + RADIX_BITS, order);
+        sort_by_digit(order, count, shift, spare);
+        sort_by_digit(spare, count, shift + RADIX_BITS, order);
     }
     // Few keys share a hash, because it has a random seed. An insertion sort orders those.
-    for (size_t i = 1; i < keys->count; i++) {
+    for (size_t i = 1; i < count; i++) {
         struct hashed moved = order[i];
         size_t k = i;
         for (; k > 0 && order[k - 1].hash == moved.hash &&
@@ -92,7 +94,8 @@ static struct hashed *sort_by_hash(const struct tree *tree, const struct bulk *k
 struct run {
     struct tree *tree;
     const struct bulk *bulk;
-    const struct hashed *order; // NULL for the order of the indexes
+    struct hashed *order; // owned; NULL for the order of the indexes
+    size_t ordered_from;  // the value of `done` that corresponds to the start of `order`
     size_t done;
 };
 
@@ -101,9 +104,15 @@ static bool has_more(const struct run *run)
     return run->done < run->bulk->count && !pager_has_failed(run->tree->pager);
 }
 
+static void continue_in_hash_order(struct run *run)
+{
+    run->order = sort_by_hash(run->tree, run->bulk, run->done);
+    run->ordered_from = run->done;
+}
+
 static size_t next_index(const struct run *run)
 {
-    return run->order != NULL ? run->order[run->done].index : run->done;
+    return run->order != NULL ? run->order[run->done - run->ordered_from].index : run->done;
 }
 
 static void prefetch_keys(const struct run *run)
@@ -111,23 +120,27 @@ static void prefetch_keys(const struct run *run)
     if (run->order == NULL || run->done % PREFETCHED_KEYS != 0)
         return;
     for (size_t i = run->done; i < run->done + PREFETCHED_KEYS && i < run->bulk->count; i++)
-        __builtin_prefetch(key_at(run->bulk, run->order[i].index).bytes);
+        __builtin_prefetch(key_at(run->bulk, run->order[i - run->ordered_from].index).bytes);
 }
 
-static void draft_next(struct run *run, struct page_draft *draft)
+// The caller releases `out`.
+static void load_next_key(const struct run *run, struct stored_key *out)
+{
+    prefetch_keys(run);
+    stored_key_init(out, run->tree, key_at(run->bulk, next_index(run)));
+}
+
+// Appends the next entry to the draft. `key` is the result of load_next_key.
+static void draft_next(struct run *run, struct slice key, struct page_draft *draft)
 {
     struct pager *pager = run->tree->pager;
-    prefetch_keys(run);
-    struct slice key = key_at(run->bulk, next_index(run));
     struct slice value = value_at(run->bulk, next_index(run));
-    struct stored_key stored;
-    if (key.length + value.length > CHUNK_ITEM_BYTES_MAX)
+    size_t hash_bytes = run->tree->order == TREE_HASHED ? TREE_HASH_BYTES : 0;
+    if (key.length - hash_bytes + value.length > CHUNK_ITEM_BYTES_MAX)
         txn_fail(pager->txn, ERR_TOO_LARGE);
-    stored_key_init(&stored, run->tree, key);
-    struct entry entry = {.key = pager_new_key(pager, stored.bytes)};
+    struct entry entry = {.key = pager_new_key(pager, key)};
     entry.value = pager_new_value(pager, value);
     page_draft_add(draft, &entry);
-    stored_key_release(&stored);
     run->done++;
 }
 
@@ -139,9 +152,9 @@ static void draft_until_overfull(struct run *run, const struct page *leaf, struc
     page_draft_init(out, 0);
     page_draft_copy(out, leaf, 0, leaf->count);
     do {
-        draft_next(run, out);
+        draft_next(run, key_at(run->bulk, run->done), out);
         page = page_draft_view(out);
-    } while (has_more(run) && !balance_is_overfull(run->tree->pager, &page));
+    } while (has_more(run) && !balance_leaf_is_overfull(run->tree, page_size(&page), page.count));
 }
 
 static void append(struct run *run)
@@ -159,7 +172,7 @@ static void append(struct run *run)
     }
 }
 
-// The list must not be empty.
+// The tree must not be empty.
 static void prepend(struct run *run)
 {
     struct tree_cursor cursor;
@@ -186,6 +199,124 @@ void bulk_push(struct tree *tree, const struct bulk *values, bool is_at_start)
     (is_at_start ? prepend : append)(&run);
 }
 
+void bulk_prepend(struct tree *tree, const struct bulk *entries)
+{
+    CHECK(tree->order == TREE_SORTED && tree->count > 0);
+    prepend(&(struct run){.tree = tree, .bulk = entries});
+}
+
+// A leaf that is being rewritten with new entries between its old ones.
+struct merging {
+    struct tree_cursor cursor; // at the old entry that follows the next new one
+    struct page_draft draft;
+    unsigned copied; // the number of old entries in the draft
+};
+
+static bool is_at_tree_start(const struct tree_cursor *cursor)
+{
+    for (unsigned depth = 0; depth < cursor->height; depth++)
+        if (cursor->path[depth].index > 0)
+            return false;
+    return cursor->tree->count > 0;
+}
+
+static int compare_key_at(struct pager *pager, const struct page *page, unsigned index,
+                          struct slice key)
+{
+    struct cell cell;
+    if (!page_key(page, index, &cell))
+        txn_fail(pager->txn, ERR_CORRUPT);
+    return pager_compare(pager, &cell, key);
+}
+
+static bool precedes_next_leaf(const struct tree_cursor *cursor, struct slice key)
+{
+    for (unsigned depth = cursor->height - 1; depth > 0; depth--) {
+        const struct tree_step *above = &cursor->path[depth - 1];
+        if (above->index + 1 < above->page.count)
+            return compare_key_at(cursor->tree->pager, &above->page, above->index + 1, key) > 0;
+    }
+    return true;
+}
+
+// Moves the cursor forward to the place for a key. Returns false if the key exists, or does not
+// belong between the end of the draft and the end of the leaf.
+static bool advance_to_place(struct merging *merging, struct slice key)
+{
+    struct pager *pager = merging->cursor.tree->pager;
+    struct tree_step *leaf = search_leaf(&merging->cursor);
+    struct page drafted = page_draft_view(&merging->draft);
+    if (compare_key_at(pager, &drafted, drafted.count - 1, key) >= 0)
+        return false;
+    for (; leaf->index < leaf->page.count; leaf->index++) {
+        int order = compare_key_at(pager, &leaf->page, leaf->index, key);
+        if (order >= 0)
+            return order > 0;
+    }
+    return precedes_next_leaf(&merging->cursor, key);
+}
+
+static bool has_outgrown_leaf(struct merging *merging)
+{
+    const struct page *leaf = &search_leaf(&merging->cursor)->page;
+    struct page drafted = page_draft_view(&merging->draft);
+    size_t rest_bytes = page_entries_size(leaf, merging->copied, leaf->count);
+    return balance_leaf_is_overfull(merging->cursor.tree, page_size(&drafted) + rest_bytes,
+                                    drafted.count + leaf->count - merging->copied);
+}
+
+// Adds the next entry, and as many of the following ones as belong in the same leaf, until that has
+// one too many. Returns false if the first of them exists.
+static bool merge_into_leaf(struct run *run)
+{
+    struct merging merging;
+    struct stored_key key;
+    load_next_key(run, &key);
+    bool exists = search_key(run->tree, key.bytes, &merging.cursor);
+    if (exists || pager_has_failed(run->tree->pager)) {
+        stored_key_release(&key);
+        return !exists;
+    }
+    struct tree_step *leaf = search_leaf(&merging.cursor);
+    // At the start of the tree, balance_store splits only one entry off.
+    bool takes_several = !is_at_tree_start(&merging.cursor);
+    page_draft_init(&merging.draft, 0);
+    merging.copied = 0;
+    do {
+        page_draft_copy(&merging.draft, &leaf->page, merging.copied, leaf->index);
+        merging.copied = leaf->index;
+        draft_next(run, key.bytes, &merging.draft);
+        if (!takes_several || !has_more(run) || has_outgrown_leaf(&merging))
+            break;
+        stored_key_release(&key);
+        load_next_key(run, &key);
+    } while (advance_to_place(&merging, key.bytes));
+    stored_key_release(&key);
+    leaf->index = merging.copied;
+    page_draft_copy(&merging.draft, &leaf->page, merging.copied, leaf->page.count);
+    balance_store(&merging.cursor, merging.cursor.height - 1, &merging.draft,
+                  merging.draft.count - leaf->page.count);
+    return true;
+}
+
+bool bulk_add(struct tree *tree, const struct bulk *entries)
+{
+    struct run run = {.tree = tree, .bulk = entries};
+    bool are_new = true;
+    CHECK(tree->order != TREE_LIST);
+    bool are_few = tree->order == TREE_HASHED && entries->count <= tree_small_entries_max(tree);
+    if (tree->count == 0 && !are_few)
+        tree->is_small = false;
+    for (; are_new && has_more(&run) && (are_few || tree->is_small); run.done++)
+        are_new = tree_put(tree, key_at(entries, run.done), value_at(entries, run.done));
+    if (are_new && has_more(&run) && tree->order == TREE_HASHED)
+        continue_in_hash_order(&run);
+    while (are_new && has_more(&run))
+        are_new = merge_into_leaf(&run);
+    free(run.order);
+    return are_new;
+}
+
 static uint64_t least_bytes(const struct bulk *entries)
 {
     uint64_t bytes = 0;
@@ -196,22 +327,10 @@ static uint64_t least_bytes(const struct bulk *entries)
 
 void bulk_fill(struct tree *tree, const struct bulk *entries)
 {
-    struct hashed *order = NULL;
     CHECK(tree_count(tree) == 0);
     txn_reserve(tree->pager->txn, least_bytes(entries));
-    if (pager_has_failed(tree->pager))
-        return;
-    if (tree->order == TREE_HASHED && entries->count <= tree_small_entries_max(tree)) {
-        for (size_t i = 0; i < entries->count; i++)
-            (void)tree_put(tree, key_at(entries, i), value_at(entries, i));
-        return;
-    }
-    if (tree->order == TREE_HASHED) {
-        tree->is_small = false;
-        order = sort_by_hash(tree, entries);
-    }
-    append(&(struct run){.tree = tree, .bulk = entries, .order = order});
-    free(order);
+    if (!bulk_add(tree, entries))
+        txn_fail(tree->pager->txn, ERR_CORRUPT);
 }
 
 uint64_t bulk_apply(struct tree *tree, const struct bulk *keys, bulk_action *apply)
@@ -223,14 +342,11 @@ uint64_t bulk_apply(struct tree *tree, const struct bulk *keys, bulk_action *app
         total += apply(tree, keys, run.done);
     if (!has_more(&run))
         return total;
-    size_t applied = run.done;
-    struct hashed *order = sort_by_hash(tree, keys);
-    run.order = order;
-    for (run.done = 0; has_more(&run); run.done++) {
+    for (continue_in_hash_order(&run); has_more(&run); run.done++) {
         prefetch_keys(&run);
-        total += next_index(&run) >= applied && apply(tree, keys, next_index(&run));
+        total += apply(tree, keys, next_index(&run));
     }
-    free(order);
+    free(run.order);
     return total;
 }
 
@@ -292,18 +408,18 @@ static bool is_next_key(void *context, const struct tree_cursor *at)
 void bulk_remove_keys(struct tree *tree, const struct bulk *keys)
 {
     struct run run = {.tree = tree, .bulk = keys};
-    struct hashed *order = NULL;
     struct tree_cursor cursor;
     CHECK(tree->order == TREE_HASHED);
     if (!tree->is_small && keys->count >= SORTED_KEYS_MIN)
-        run.order = order = sort_by_hash(tree, keys);
+        continue_in_hash_order(&run);
     while (has_more(&run)) {
         bool is_removed =
-            order == NULL ? tree_remove(tree, key_at(keys, run.done++))
-                          : tree_find(tree, key_at(keys, next_index(&run)), &cursor) &&
-                                filter_leaf(&cursor, keys->count - run.done, is_next_key, &run) > 0;
+            run.order == NULL
+                ? tree_remove(tree, key_at(keys, run.done++))
+                : tree_find(tree, key_at(keys, next_index(&run)), &cursor) &&
+                      filter_leaf(&cursor, keys->count - run.done, is_next_key, &run) > 0;
         if (!is_removed)
             txn_fail(tree->pager->txn, ERR_CORRUPT);
     }
-    free(order);
+    free(run.order);
 }

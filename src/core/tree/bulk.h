@@ -20,7 +20,15 @@ struct slice bulk_slice_at(void *slices, size_t index);
 // TREE_LIST: adds each value in turn before the first element, or after the last.
 void bulk_push(struct tree *tree, const struct bulk *values, bool is_at_start);
 
-// Fills an empty tree. The keys are distinct, and for TREE_SORTED in ascending order.
+// TREE_SORTED, not empty: adds each entry in turn before the first. The keys must descend.
+void bulk_prepend(struct tree *tree, const struct bulk *entries);
+
+// TREE_SORTED and TREE_HASHED: adds entries. Returns false if a key occurs twice or already exists,
+// and has then added only some. A TREE_SORTED tree takes any order, but ascending keys are fastest.
+WARN_UNUSED bool bulk_add(struct tree *tree, const struct bulk *entries);
+
+// Like bulk_add, for distinct keys and an empty tree. It fails before it writes if they are too
+// large for the transaction.
 void bulk_fill(struct tree *tree, const struct bulk *entries);
 
 // TREE_HASHED: calls `apply` with the index of each key, in an order that visits each page of a

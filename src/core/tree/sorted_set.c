@@ -5,7 +5,8 @@
 
 #include <stdlib.h>
 
-enum { SCORE_BYTES = 8 };
+// More than ROOT_MEMBERS_MAX members never fit into the root, so they need an index.
+enum { SCORE_BYTES = 8, ROOT_MEMBERS_MAX = PAGE_SPLIT_BYTES / SCORE_BYTES };
 
 static struct tree *index_of(struct collection *set)
 {
@@ -147,7 +148,7 @@ void sorted_set_fill(struct collection *set, const struct scored_member *members
     uint64_t bytes = 0;
     for (size_t i = 0; i < count; i++)
         bytes += SCORE_BYTES + members[i].member.length;
-    bool needs_index = count > PAGE_SPLIT_BYTES / SCORE_BYTES;
+    bool needs_index = count > ROOT_MEMBERS_MAX;
     txn_reserve(set->pager.txn, needs_index ? 2 * bytes : bytes);
     if (pager_has_failed(&set->pager))
         return;
@@ -155,6 +156,66 @@ void sorted_set_fill(struct collection *set, const struct scored_member *members
     bulk_fill(sorted_set_tree(set), &(struct bulk){count, ordered_key_at, NULL, &filling});
     buf_release(&filling.scratch);
     fill_index(set, members, count);
+}
+
+static void reverse_members(struct scored_member *members, size_t count)
+{
+    for (size_t i = 0; i < count / 2; i++) {
+        struct scored_member moved = members[i];
+        members[i] = members[count - 1 - i];
+        members[count - 1 - i] = moved;
+    }
+}
+
+static bool are_ascending(const struct scored_member *members, size_t count)
+{
+    for (size_t i = 1; i < count; i++)
+        if (compare_members(&members[i - 1], &members[i]) > 0)
+            return false;
+    return true;
+}
+
+// Backups list the members in ascending order, and Redis saves them in descending order.
+static void order_members(struct txn *txn, struct scored_member *members, size_t count)
+{
+    if (compare_members(&members[0], &members[count - 1]) > 0)
+        reverse_members(members, count);
+    if (!are_ascending(members, count))
+        sorted_set_sort(txn, members, count);
+}
+
+// Adds members to both trees of a set that has an index or will need one. `count` is not 0.
+static bool add_indexed(struct collection *set, struct scored_member *members, size_t count)
+{
+    struct tree *tree = sorted_set_tree(set);
+    struct filling filling = {.members = members};
+    const struct bulk ordered = {count, ordered_key_at, NULL, &filling};
+    order_members(set->pager.txn, members, count);
+    buf_init(&filling.scratch, SIZE_MAX);
+    bool are_new = bulk_add(index_of(set), &(struct bulk){count, member_at, score_at, &filling});
+    const struct scored_member last = members[count - 1];
+    // Prepending leaves full pages behind, whereas an insertion before the first member does not.
+    if (are_new && tree->count > 0 && sorted_set_count_below(set, last.score, last.member) == 0) {
+        reverse_members(members, count);
+        bulk_prepend(tree, &ordered);
+    } else if (are_new) {
+        are_new = bulk_add(tree, &ordered);
+    }
+    buf_release(&filling.scratch);
+    return are_new;
+}
+
+bool sorted_set_add_all(struct collection *set, struct scored_member *members, size_t count)
+{
+    bool starts_indexed = sorted_set_tree(set)->count == 0 && count > ROOT_MEMBERS_MAX;
+    size_t added = 0;
+    for (; added < count && !starts_indexed && !has_index(set); added++) {
+        struct tree_cursor at;
+        if (sorted_set_locate(set, members[added].member, &at))
+            return false;
+        sorted_set_add(set, members[added].member, members[added].score);
+    }
+    return added == count || add_indexed(set, members + added, count - added);
 }
 
 static void remove_ordered(struct collection *set, struct slice member, uint64_t score)

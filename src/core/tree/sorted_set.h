@@ -40,6 +40,10 @@ struct scored_member {
 void sorted_set_sort(struct txn *txn, struct scored_member *members, size_t count);
 // Fills an empty set with distinct members, which are in the order of a sorted set.
 void sorted_set_fill(struct collection *set, const struct scored_member *members, size_t count);
+// Adds members in any order, and reorders the array. Returns false if a member occurs twice or
+// already exists. The set is then inconsistent, so the caller must fail the transaction.
+WARN_UNUSED bool sorted_set_add_all(struct collection *set, struct scored_member *members,
+                                    size_t count);
 
 // Adds a member or changes its score. `place` is the result of sorted_set_locate for the member.
 void sorted_set_put(struct collection *set, struct tree_cursor *place, struct slice member,

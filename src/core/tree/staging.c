@@ -3,9 +3,7 @@
 #include "base/hash.h"
 #include "base/limit.h"
 #include "base/rule.h"
-#include "base/score.h"
-#include "core/tree/hash.h"
-#include "core/tree/sorted_set.h"
+#include "core/tree/chunk_loader.h"
 #include "core/txn/key_part.h"
 
 bool staging_decode(struct slice value, struct staging *out)
@@ -79,54 +77,6 @@ static void write_staging(const struct arrival *arrival, struct slice name)
     buf_release(&value);
 }
 
-static bool add_scored(struct collection *set, const struct chunk_item *item)
-{
-    struct cursor in = cursor_of(item->key);
-    uint64_t score = cursor_u64_be(&in);
-    struct slice member = cursor_bytes(&in, cursor_left(&in));
-    uint64_t old;
-    if (in.failed || item->value.length > 0 || !score_is_valid(score) ||
-        sorted_set_find(set, member, &old))
-        return false;
-    sorted_set_add(set, member, score);
-    return true;
-}
-
-static bool add_expiry(struct collection *hash, const struct chunk_item *item)
-{
-    _Static_assert(CHUNK_FIELD_EXPIRY == HASH_EXPIRIES, "a part is the index of a tree");
-    struct cursor in = cursor_of(item->value);
-    uint64_t at_ms = cursor_u64_be(&in);
-    struct tree_cursor at;
-    if (cursor_finish(&in) != ERR_OK || at_ms == 0 || at_ms > FIELD_EXPIRY_MS_MAX ||
-        !hash_find(hash, item->key, &at))
-        return false;
-    hash_set_expiry(hash, item->key, at_ms);
-    return true;
-}
-
-bool staging_add_item(struct collection *collection, const struct chunk_item *item)
-{
-    if (collection->type == VALUE_STREAM && item->part == CHUNK_METADATA &&
-        item->value.length <= COLLECTION_METADATA_BYTES_MAX) {
-        collection_set_metadata(collection, item->value);
-        return true;
-    }
-    if (collection->type == VALUE_HASH && item->part != HASH_VALUES)
-        return item->part == CHUNK_FIELD_EXPIRY && add_expiry(collection, item);
-    if (item->part >= collection->tree_count)
-        return false;
-    struct tree *tree = &collection->trees[item->part];
-    if (collection->type == VALUE_SORTED_SET)
-        return item->part == 0 && add_scored(collection, item);
-    if (collection->type == VALUE_LIST) {
-        tree_insert(tree, tree_count(tree), item->value);
-        return item->key.length == 0;
-    }
-    return (collection->type != VALUE_SET || item->value.length == 0) &&
-           tree_put(tree, item->key, item->value);
-}
-
 void staging_add_piece(struct txn *txn, struct paged_string *string, const struct chunk_item *item)
 {
     struct cursor in = cursor_of(item->key);
@@ -150,7 +100,6 @@ static bool next_item(struct arrival *arrival, struct chunk_item *out)
 static void add_to_collection(struct arrival *arrival)
 {
     struct collection collection;
-    struct chunk_item item;
     collection_open_new(arrival->txn, arrival->key, arrival->type, &collection);
     collection.expiry_ms = RULE(STAGE_EXPIRY) ? arrival->expiry_ms : 0;
     // Reuse the hash seed of the source collection. The items then arrive in the order of the new
@@ -159,9 +108,7 @@ static void add_to_collection(struct arrival *arrival)
         collection.pager.seed = arrival->header.seed;
     if (arrival->head.length > 0)
         collection_decode(&collection, arrival->head);
-    while (next_item(arrival, &item))
-        if (!staging_add_item(&collection, &item))
-            txn_fail(arrival->txn, ERR_INVALID);
+    arrival->header.position += chunk_loader_add(&collection, arrival->items);
     if (arrival->header.is_last) {
         (void)collection_close(&collection);
         return;

@@ -34,10 +34,6 @@ void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64
 bool staging_skip_if_exists(struct txn *txn, struct slice key, enum value_type type,
                             struct slice chunk);
 
-// Adds one item to an open collection. Returns false if the item is a duplicate or is not valid for
-// the collection's type.
-bool staging_add_item(struct collection *collection, const struct chunk_item *item);
-
 // Writes one item of a long string. Fails the transaction with ERR_INVALID if it is malformed.
 void staging_add_piece(struct txn *txn, struct paged_string *string, const struct chunk_item *item);
 

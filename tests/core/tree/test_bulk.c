@@ -96,6 +96,128 @@ TEST(test_bulk__fills_a_sorted_set_and_removes_most_of_it)
     for_each_size(check_sorted_set);
 }
 
+// The orders in which the tests below pass the elements, in BATCHES parts.
+enum arrangement { ASCENDING, DESCENDING, INTERLEAVED, SHUFFLED, ARRANGEMENT_COUNT };
+enum { BATCHES = 4 };
+
+static void arrange(enum arrangement arrangement, size_t count, size_t *out)
+{
+    struct rng *rng = source.txn.setting.rng;
+    size_t filled = 0;
+    size_t step = arrangement == INTERLEAVED ? BATCHES : 1;
+    for (size_t first = step; first-- > 0;)
+        for (size_t i = first; i < count; i += step)
+            out[filled++] = arrangement == DESCENDING ? count - 1 - i : i;
+    for (size_t i = count; arrangement == SHUFFLED && i > 1; i--) {
+        size_t other = rng_u64(rng) % i;
+        size_t moved = out[other];
+        out[other] = out[i - 1];
+        out[i - 1] = moved;
+    }
+}
+
+static struct slice element_at(void *indexes, size_t index)
+{
+    return elements[((const size_t *)indexes)[index]];
+}
+
+static bool add_elements(enum value_type type, const size_t *indexes, size_t count)
+{
+    static struct scored_member members[COUNT_MAX];
+    static size_t copy[COUNT_MAX];
+    struct tree *tree = fixture_open(&source, "k", type, &opened);
+    for (size_t i = 0; i < count; i++) {
+        copy[i] = indexes[i];
+        members[i] = (struct scored_member){elements[copy[i]], (UINT64_C(1) << 63) + copy[i]};
+    }
+    return type == VALUE_SORTED_SET
+               ? sorted_set_add_all(&opened, members, count)
+               : bulk_add(tree, &(struct bulk){count, element_at, element_at, copy});
+}
+
+static void expect_refusal(enum value_type type, const size_t *indexes, size_t count)
+{
+    assert_false(add_elements(type, indexes, count));
+    collection_abandon(&opened);
+    txn_abort(&source.txn);
+}
+
+static void expect_all_elements(enum value_type type, size_t count)
+{
+    struct tree *tree = fixture_open(&source, "k", type, &opened);
+    struct tree_cursor at;
+    assert_int_equal(tree_count(tree), count);
+    for (size_t i = 0; i < count && type == VALUE_SORTED_SET; i++)
+        assert_true(tree_at(tree, i, &at) && slice_equal(sorted_set_member(&at), elements[i]));
+    for (size_t i = 0; i < count && type != VALUE_SORTED_SET; i++)
+        assert_true(tree_find(tree, elements[i], &at) && slice_equal(tree_value(&at), elements[i]));
+    collection_abandon(&opened);
+}
+
+// Before each batch is added, one of its elements is replaced with one that has come earlier.
+static void add_in_batches(enum value_type type, enum arrangement arrangement, size_t count)
+{
+    static size_t indexes[COUNT_MAX];
+    arrange(arrangement, count, indexes);
+    for (size_t batch = 0; batch < BATCHES; batch++) {
+        size_t first = count * batch / BATCHES;
+        size_t length = count * (batch + 1) / BATCHES - first;
+        size_t middle = first + length / 2;
+        for (size_t back = 1; length > 0 && back <= middle; back *= 20) {
+            size_t replaced = indexes[middle];
+            indexes[middle] = indexes[middle - back];
+            expect_refusal(type, indexes + first, length);
+            indexes[middle] = replaced;
+        }
+        assert_true(add_elements(type, indexes + first, length));
+        (void)collection_close(&opened);
+        fixture_commit(&source);
+    }
+    expect_all_elements(type, count);
+}
+
+static void remove_collection(void)
+{
+    struct key key;
+    (void)key_stat(&source.txn, slice_of_text("k"), &key);
+    (void)key_remove(&source.txn, &key);
+    fixture_commit(&source);
+    fixture_run_due(&source);
+    assert_int_equal(source.counts[RECORD_PAGE], 0);
+}
+
+static void check_additions(size_t count)
+{
+    static const enum value_type types[] = {VALUE_HASH, VALUE_SORTED_SET, VALUE_STREAM};
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+        for (enum arrangement order = ASCENDING; order < ARRANGEMENT_COUNT; order++) {
+            add_in_batches(types[i], order, count);
+            fixture_verify(&source);
+            remove_collection();
+        }
+    }
+}
+
+TEST(test_bulk__adds_batches_in_any_order_and_refuses_duplicates)
+{
+    for_each_size(check_additions);
+}
+
+static void compare_page_counts(size_t count)
+{
+    add_in_batches(VALUE_SORTED_SET, ASCENDING, count);
+    size_t pages = source.counts[RECORD_PAGE];
+    remove_collection();
+    add_in_batches(VALUE_SORTED_SET, DESCENDING, count);
+    if (count == COUNT_MAX)
+        assert_true(source.counts[RECORD_PAGE] < pages + pages / 20);
+}
+
+TEST(test_bulk__descending_members_leave_full_pages)
+{
+    for_each_size(compare_page_counts);
+}
+
 static struct slice long_value_at(void *bytes, size_t index)
 {
     *(size_t *)bytes = index;
