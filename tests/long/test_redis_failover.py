@@ -176,8 +176,10 @@ class Failover(cluster.ClusterTest):
             self.nodes.kill(node)
             self.nodes.restart(node)
         else:
-            self.network.cut_way(node, namespaces.TEST_NUMBER)
+            # The links fail one by one. In the other order, a reply whose note has reached a member could be lost in
+            # transit, which the guarantees allow.
             self.network.cut([node], [other for other in self.nodes.numbers() if other != node])
+            self.network.cut_way(node, namespaces.TEST_NUMBER)
             self.await_progress()
             self.network.heal()
             self.network.introduce(node, namespaces.TEST_NUMBER, self.network.hardware(namespaces.TEST_NUMBER))
