@@ -124,7 +124,7 @@ class Kubernetes(cluster.ClusterTest):
 
     def test_the_listen_host_of_the_chart_applies_to_every_port(self) -> None:
         with open(os.path.join(cluster.ROOT, "packaging/chart/templates/nodes.yaml"), encoding="utf-8") as stream:
-            listening = re.findall(r"=\{\{ \.Values\.listenHost \}\}:(\d+)", stream.read())
+            listening = re.findall(r"=\{\{ \.Values\.listenHost [^}]*\}\}:(\d+)", stream.read())
         self.assertCountEqual(map(int, listening), self.ports.values())
 
     def test_the_objects_refer_to_each_other(self) -> None:
