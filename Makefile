@@ -242,6 +242,7 @@ bench: release programs ## benchmark brusio beside Redis, etcd and the last rele
 	for name in bench_store bench_cluster bench_changes; do build/release/bench/$$name "$$scratch/$$name"; done
 	@$(PYTHON) bench/report.py $(BENCH_ARGUMENTS)
 	@$(PYTHON) bench/sharded_pipelines.py build/release
+	@$(PYTHON) bench/pops.py build/release
 	@$(PYTHON) bench/sessions.py build/release $(SESSION_ARGUMENTS)
 	@$(build_tools) OPTIMIZED=yes tools/build-release $(RELEASE) $(JOBS)
 	@$(PYTHON) bench/instructions.py build/releases/$(RELEASE)-optimized build

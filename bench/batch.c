@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 enum {
+    JOB_BYTES = 200,
     WIDE_BYTES = 16000,
     HUGE_BYTES = 1000 * 1000,
     LARGE_BYTES = 8 * 1000 * 1000,
@@ -130,6 +131,16 @@ static void push_or_pop(struct batch *batch, struct buf *out)
     }
     begin(out, 3, "LPUSH list");
     add_value(batch, out, WORKLOAD_VALUE_BYTES);
+}
+
+static void push_or_take_job(struct batch *batch, struct buf *out)
+{
+    if (!batch->fills && batch->sent % 2 == 1) {
+        begin(out, 3, "BRPOP jobs 0");
+        return;
+    }
+    begin(out, 3, "LPUSH jobs");
+    add_value(batch, out, JOB_BYTES);
 }
 
 static void hset(struct batch *batch, struct buf *out)
@@ -312,6 +323,7 @@ static const struct batch_kind KINDS[] = {{"set", set, 1},
                                           {"huge", set_huge, 1},
                                           {"large", set_beside_large, 1},
                                           {"list", push_or_pop, 1},
+                                          {"queue", push_or_take_job, 1},
                                           {"hset", hset, 1},
                                           {"members", add_or_remove, 1},
                                           {"xadd", xadd, 1},
