@@ -64,6 +64,7 @@ static const struct route own[] = {
                   [METHOD_HEAD] = handle_kv_list,
                   [METHOD_POST] = handle_kv_post}},
     {.path = "/v1/kv/",
+     .ends_with_key = true,
      .changer = ROLE_WRITE,
      .body = BODY_VALUE,
      .allow = "GET, HEAD, PUT, DELETE",
@@ -422,6 +423,8 @@ const struct route *route_find(const struct routes *added, const char *path, str
                 continue;
             found = route;
             *rest = between;
+            if (route->ends_with_key)
+                return found;
         }
     }
     return found;

@@ -85,6 +85,7 @@ TEST(test_router__has_one_route_for_each_path)
                           memcmp(other.bytes, path.bytes, path.length) == 0 &&
                           ((path.length > 1 && path.bytes[path.length - 1] == '/') ||
                            other.length == path.length);
+            assert_false(begins && routes[i].ends_with_key && routes[k].suffix != NULL);
             if (i == k || !begins || routes[i].is_level != routes[k].is_level ||
                 (routes[i].suffix == NULL) != (routes[k].suffix == NULL))
                 continue;

@@ -33,6 +33,7 @@ struct route {
     const char *path;   // one that ends in '/' matches what begins with it
     const char *suffix; // and what ends with this; NULL: whatever it ends with
     bool is_level;      // with no '/' between them
+    bool ends_with_key; // a key can end in anything, so no route with a suffix shares the path
     enum body_rule body;
     bool open; // answers without a token
     // What a token must be good for: to change something, and to read, where not everybody may.
