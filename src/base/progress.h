@@ -50,6 +50,13 @@ static inline uint64_t progress_work_us(const struct progress_hook *progress)
     return progress != NULL ? progress->work_us : 0;
 }
 
+// Makes the work exceed every time limit, which ends a script that would notice no other failure.
+static inline void progress_exhaust_time_limit(struct progress_hook *progress)
+{
+    const uint64_t longest_limit_ms = UINT32_MAX;
+    progress->work_us += 1000 * longest_limit_ms;
+}
+
 // Returns whether requests have used their share of this turn of the event loop. The first call in
 // a turn starts that share, so at least one request runs in each turn.
 bool progress_has_used_share(struct progress_hook *progress);

@@ -9,7 +9,7 @@
 #include "core/strong/cleanup/parting.h"
 #include "core/strong/cleanup/sweep.h"
 #include "core/strong/execution/execute.h"
-#include "core/strong/execution/fast_read.h"
+#include "core/strong/execution/direct_read.h"
 #include "core/strong/execution/reads.h"
 #include "core/strong/replication/commits.h"
 #include "core/strong/replication/continuation.h"
@@ -262,10 +262,9 @@ void strong_request(struct strong *strong, struct effects *effects, uint64_t han
     wake_if_needed(strong, effects);
 }
 
-bool strong_read_now(const struct strong *strong, const struct request *request,
-                     struct reply *reply)
+bool strong_read_now(struct strong *strong, const struct request *request, struct reply *reply)
 {
-    return fast_read(&strong->execution, request, reply);
+    return direct_read_request(&strong->execution, request, reply);
 }
 
 bool strong_withdraw(struct strong *strong, uint64_t handle)

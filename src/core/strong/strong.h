@@ -105,10 +105,8 @@ uint64_t strong_committed_us(const struct strong *strong, uint32_t keyspace, uin
 // Returns whether every write that this node has ordered as a primary is committed.
 bool strong_has_finished_writes(const struct strong *strong);
 
-// A read that can be answered on the spot: true, and the answer in `reply`, whose slices borrow
-// from the store.
-bool strong_read_now(const struct strong *strong, const struct request *request,
-                     struct reply *reply);
+// Calls direct_read_request.
+bool strong_read_now(struct strong *strong, const struct request *request, struct reply *reply);
 
 // This process was stopped for so long that others may have taken over: what has had no effect yet
 // is answered ERR_RETRY, so that it has none over what was written meanwhile.

@@ -4,23 +4,42 @@
 #include "core/txn/key_part.h"
 #include "core/txn/key_write.h"
 
+static struct reply reply_to_read(struct txn *txn, const struct request *request,
+                                  const struct key *key)
+{
+    bool watches = request->item.condition == CONDITION_ABSENT;
+    if (!key->exists)
+        return (struct reply){.error = ERR_NOT_FOUND,
+                              .stamp = watches ? key_watermark(txn, key) : (struct stamp){0}};
+    struct reply reply = {.stamp = key->stamp, .expiry_ms = key->expiry_ms};
+    if (key->type != VALUE_STRING)
+        reply.error = ERR_TYPE;
+    else if (watches && key->value.length > VALUE_BYTES_MAX)
+        return reply; // WATCH needs only the version
+    else if (key->value.length > STRING_READ_BYTES_MAX)
+        reply.error = ERR_TOO_LARGE;
+    else
+        reply.value = key_read_part(txn, key, 0, key->value.length);
+    return reply;
+}
+
 static struct reply read_key(struct txn *txn, const struct request *request)
 {
     struct key key;
-    bool watches = request->item.condition == CONDITION_ABSENT;
-    if (!key_open_lazily(txn, request->key, &key))
-        return (struct reply){.error = ERR_NOT_FOUND,
-                              .stamp = watches ? key_watermark(txn, &key) : (struct stamp){0}};
-    struct reply reply = {.stamp = key.stamp, .expiry_ms = key.expiry_ms};
-    if (key.type != VALUE_STRING)
-        reply.error = ERR_TYPE;
-    else if (watches && key.value.length > VALUE_BYTES_MAX)
-        return reply; // WATCH needs only the version
-    else if (key.value.length > STRING_READ_BYTES_MAX)
-        reply.error = ERR_TOO_LARGE;
-    else
-        reply.value = key_read_part(txn, &key, 0, key.value.length);
-    return reply;
+    (void)key_open_lazily(txn, request->key, &key);
+    return reply_to_read(txn, request, &key);
+}
+
+struct reply requests_read_transient(struct txn *txn, const struct request *request)
+{
+    struct key key;
+    bool exists = key_open_transient_lazily(txn, request->key, &key);
+    // A record that the transaction has copied, such as the head of a paged string, ends with it.
+    if (exists && key.type == VALUE_STRING && txn->cached_bytes > 0) {
+        txn_fail(txn, ERR_BUSY);
+        return (struct reply){.error = ERR_BUSY};
+    }
+    return reply_to_read(txn, request, &key);
 }
 
 static bool condition_holds(const struct item_request *item, const struct key *key)

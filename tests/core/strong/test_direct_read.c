@@ -89,6 +89,25 @@ TEST(test_direct_read__leaves_an_expired_key_to_the_primary)
     bench_free(bench);
 }
 
+TEST(test_direct_read__a_request_borrows_a_large_value_unless_it_is_forwarded)
+{
+    static char value[200 << 10];
+    memset(value, 'v', sizeof value - 1);
+    struct strong_bench *bench = scenario_new_spread();
+    (void)scenario_put(bench, KEY, value);
+    bench_live(bench, 3, PROBE_US);
+    struct execution *execution = &bench->nodes[B]->strong.execution;
+    struct request request = {
+        .kind = REQUEST_READ, .keyspace = BENCH_KEYSPACE, .key = slice_of_text(KEY)};
+    struct reply reply;
+    assert_true(direct_read_request(execution, &request, &reply));
+    assert_true(slice_equal(reply.value, slice_of_text(value)));
+    assert_int_equal(execution->txn.output.length, 0);
+    request.identity.gateway.store_id = 1;
+    assert_false(direct_read_request(execution, &request, &reply));
+    bench_free(bench);
+}
+
 static bool has_only_other(void *store, const struct store_span *span)
 {
     (void)store;

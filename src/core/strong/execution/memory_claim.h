@@ -35,8 +35,4 @@ bool memory_claim_resume(struct execution *execution, const struct request *requ
 // Returns whether other requests hold memory or wait for it.
 bool memory_claim_is_contended(const struct execution *execution);
 
-// Returns whether a large value must be read in a transaction, which can wait for memory.
-bool memory_claim_forbids_fast_read(const struct execution *execution,
-                                    const struct request *request);
-
 #endif
