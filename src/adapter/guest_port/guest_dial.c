@@ -1,6 +1,8 @@
 #include "adapter/guest_port/guest_dial.h"
 
-#include <uv.h>
+#include "base/check.h"
+
+#include <netdb.h>
 
 void guest_dial_init(struct guest_dial *dial, const struct net_address *target, bool has_proxy,
                      bool prefers_proxy)
@@ -10,23 +12,42 @@ void guest_dial_init(struct guest_dial *dial, const struct net_address *target, 
                                 .round = starts_with_proxy ? GUEST_ROUND_PROXY : GUEST_ROUND_DIRECT,
                                 .awaits_proxy = has_proxy && !prefers_proxy,
                                 .awaits_patient = starts_with_proxy};
-}
-
-static void free_addresses(struct guest_dial *dial)
-{
-    uv_freeaddrinfo(dial->addresses);
-    dial->untried = dial->addresses = NULL;
+    buf_init(&dial->untried, SIZE_MAX);
 }
 
 void guest_dial_release(struct guest_dial *dial)
 {
-    free_addresses(dial);
+    buf_release(&dial->untried);
     dial->awaits_proxy = dial->awaits_patient = false;
+}
+
+void guest_dial_add_addresses(struct guest_dial *dial, const struct addrinfo *found, uint16_t port)
+{
+    for (; found != NULL; found = found->ai_next) {
+        struct sockaddr_storage address;
+        net_address_choose(found, 0, port, &address);
+        buf_append(&dial->untried, &address, sizeof address);
+    }
+}
+
+bool guest_dial_has_address(const struct guest_dial *dial)
+{
+    return dial->untried.length > 0;
+}
+
+struct sockaddr_storage guest_dial_take_address(struct guest_dial *dial)
+{
+    struct sockaddr_storage address;
+    CHECK(guest_dial_has_address(dial));
+    memcpy(&address, dial->untried.bytes, sizeof address);
+    buf_consume(&dial->untried, sizeof address);
+    return address;
 }
 
 bool guest_dial_is_hurried(const struct guest_dial *dial)
 {
-    return dial->round == GUEST_ROUND_DIRECT && (dial->untried != NULL || dial->awaits_proxy);
+    return dial->round == GUEST_ROUND_DIRECT &&
+           (guest_dial_has_address(dial) || dial->awaits_proxy);
 }
 
 bool guest_dial_on_failure(struct guest_dial *dial, bool was_cut_short, const char *reason)
@@ -34,11 +55,10 @@ bool guest_dial_on_failure(struct guest_dial *dial, bool was_cut_short, const ch
     dial->awaits_patient |= was_cut_short;
     if (dial->round == GUEST_ROUND_PROXY)
         errmsg_set(&dial->proxy_failure, ERR_NETWORK, "%s", reason);
-    if (dial->untried != NULL)
+    if (guest_dial_has_address(dial))
         return true;
     if (!dial->awaits_proxy && !dial->awaits_patient)
         return false;
-    free_addresses(dial);
     dial->round = dial->awaits_proxy ? GUEST_ROUND_PROXY : GUEST_ROUND_PATIENT;
     dial->awaits_patient &= dial->awaits_proxy;
     dial->awaits_proxy = false;

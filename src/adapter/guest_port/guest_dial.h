@@ -8,6 +8,7 @@
 #define BRUSIO_ADAPTER_GUEST_PORT_GUEST_DIAL_H
 
 #include "adapter/guest_port/guest_proxy.h"
+#include "base/buf.h"
 
 enum guest_round { GUEST_ROUND_DIRECT, GUEST_ROUND_PROXY, GUEST_ROUND_PATIENT };
 
@@ -17,9 +18,8 @@ struct guest_dial {
     enum guest_round round;
     bool awaits_proxy;
     bool awaits_patient;
-    struct addrinfo *addresses;     // owned; of the round's host, once it is resolved
-    const struct addrinfo *untried; // the next of `addresses`, or NULL
-    struct errmsg proxy_failure;    // empty if there was none
+    struct buf untried; // the remaining addresses of the round's host, each a sockaddr_storage
+    struct errmsg proxy_failure; // empty if there was none
 };
 
 // Begins the first round.
@@ -28,11 +28,17 @@ void guest_dial_init(struct guest_dial *dial, const struct net_address *target, 
 // Frees the addresses, and cancels the remaining attempts.
 void guest_dial_release(struct guest_dial *dial);
 
+// Copies the addresses that the round's host has, and gives them `port`.
+void guest_dial_add_addresses(struct guest_dial *dial, const struct addrinfo *found, uint16_t port);
+bool guest_dial_has_address(const struct guest_dial *dial);
+// Removes the first untried address, which must exist.
+struct sockaddr_storage guest_dial_take_address(struct guest_dial *dial);
+
 // Returns whether the current attempt gets only a short time.
 bool guest_dial_is_hurried(const struct guest_dial *dial);
 
 // Records a failed attempt. Returns false if it was the last one. Otherwise, the next one goes to
-// `untried`. If that is NULL, a new round has begun, whose host must be resolved.
+// an untried address. If there is none, a new round has begun, whose host must be resolved.
 bool guest_dial_on_failure(struct guest_dial *dial, bool was_cut_short, const char *reason);
 
 // Describes the failure of all attempts, of which the last has failed for `reason`.

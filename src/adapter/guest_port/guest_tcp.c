@@ -2,6 +2,7 @@
 
 #include "adapter/guest_port/guest_dial.h"
 #include "adapter/guest_port/guest_stream.h"
+#include "adapter/net/net_names.h"
 #include "base/tcp_progress.h"
 #include "base/check.h"
 #include "base/list.h"
@@ -29,8 +30,7 @@ enum {
 };
 
 enum stage {
-    STAGE_RESOLVING,
-    STAGE_INVALID, // the address is unusable, and no socket exists
+    STAGE_NO_SOCKET, // the host is being resolved, or its address is unusable
     STAGE_CONNECTING,
     STAGE_TUNNELING, // waiting for the proxy's response
     STAGE_HANDSHAKE,
@@ -51,7 +51,7 @@ struct connection {
     int socket;
     bool is_busy;         // bytes may have moved since the last sweep
     uint64_t moved_bytes; // at that sweep
-    uv_getaddrinfo_t lookup;
+    struct net_lookup lookup;
     struct guest_dial dial;
     struct buf proxy_response;
     uv_poll_t poll;
@@ -67,6 +67,7 @@ struct guest_tcp {
     bool prefers_proxy;      // the last connection to a member was made through it
     struct list connections; // oldest first
     uint64_t last_id;
+    struct net_names names;
     uv_timer_t timer;
     int listener; // the listening socket, or -1
     uv_poll_t listener_poll;
@@ -83,19 +84,17 @@ static void on_connection_closed(uv_handle_t *handle)
     free(connection);
 }
 
-// Closes a connection without reporting it. If it has a socket or a pending DNS lookup, a libuv
-// callback frees it later.
+// Closes a connection without reporting it. If it has a socket, a libuv callback frees it later.
 static void discard(struct connection *connection)
 {
     enum stage stage = connection->stage;
     list_remove(&connection->link);
     connection->stage = STAGE_CLOSED;
+    net_lookup_cancel(&connection->lookup);
     guest_dial_release(&connection->dial);
     buf_release(&connection->proxy_response);
-    if (stage == STAGE_INVALID)
+    if (stage == STAGE_NO_SOCKET)
         free(connection);
-    else if (stage == STAGE_RESOLVING)
-        (void)uv_cancel((uv_req_t *)&connection->lookup); // on_resolved frees the connection
     else
         uv_close((uv_handle_t *)&connection->poll, on_connection_closed);
 }
@@ -409,6 +408,7 @@ static struct connection *add_connection(struct guest_tcp *tcp, uint64_t id)
     connection->is_outgoing = (id & GUEST_CONNECTION_OUTGOING) != 0;
     connection->deadline_ms = uv_now(tcp->loop) + GUEST_CONNECT_MS_MAX;
     connection->failure = "the connection timed out";
+    net_lookup_init(&connection->lookup);
     buf_init(&connection->proxy_response, GUEST_PROXY_RESPONSE_BYTES_MAX);
     list_append(&tcp->connections, &connection->link);
     return connection;
@@ -432,7 +432,6 @@ static const struct net_address *host_of(const struct connection *connection)
 // The periodic timer (on_sweep) reports the failure, because the deadline has already passed.
 static void fail_later(struct connection *connection, const char *reason)
 {
-    connection->stage = STAGE_INVALID;
     connection->failure = reason;
     connection->deadline_ms = 0;
 }
@@ -440,11 +439,8 @@ static void fail_later(struct connection *connection, const char *reason)
 static void dial_untried(struct connection *connection)
 {
     struct guest_dial *dial = &connection->dial;
-    struct sockaddr_storage address;
-    net_address_choose(dial->untried, 0, host_of(connection)->port, &address);
-    dial->untried = dial->untried->ai_next;
+    struct sockaddr_storage address = guest_dial_take_address(dial);
     int descriptor = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    connection->stage = STAGE_INVALID;
     if (descriptor >= 0)
         attach(connection, descriptor);
     if (descriptor < 0 || (connect(descriptor, (struct sockaddr *)&address, sizeof address) != 0 &&
@@ -457,30 +453,23 @@ static void dial_untried(struct connection *connection)
     await(connection, UV_WRITABLE);
 }
 
-static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
+static void on_resolved(void *owner, int status, const struct addrinfo *found)
 {
-    struct connection *connection = lookup->data;
-    if (connection->stage != STAGE_RESOLVING) {
-        uv_freeaddrinfo(found);
-        free(connection);
+    struct connection *connection = owner;
+    if (status != 0) {
+        fail(connection, "the host name cannot be resolved");
         return;
     }
-    connection->stage = STAGE_INVALID;
-    connection->dial.untried = connection->dial.addresses = found;
-    if (status == 0)
-        dial_untried(connection);
-    else
-        fail(connection, "the host name cannot be resolved");
+    guest_dial_add_addresses(&connection->dial, found, host_of(connection)->port);
+    dial_untried(connection);
 }
 
 static void resolve(struct connection *connection)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    connection->lookup.data = connection;
     connection->deadline_ms = uv_now(connection->tcp->loop) + RESOLVE_MS;
-    if (uv_getaddrinfo(connection->tcp->loop, &connection->lookup, on_resolved,
-                       host_of(connection)->host, NULL, &hints) != 0)
-        fail_later(connection, "the host name is malformed");
+    if (net_names_find(&connection->tcp->names, host_of(connection)->host, &connection->lookup,
+                       on_resolved, connection) != ERR_OK)
+        fail_later(connection, "too many host names are being resolved");
 }
 
 // Replaces a failed attempt with the next one, under the same ID.
@@ -488,9 +477,9 @@ static void dial_next(struct connection *failed)
 {
     struct connection *next = add_connection(failed->tcp, failed->id);
     next->dial = failed->dial;
-    failed->dial.addresses = NULL;
+    failed->dial = (struct guest_dial){0};
     discard(failed);
-    if (next->dial.untried != NULL)
+    if (guest_dial_has_address(&next->dial))
         dial_untried(next);
     else
         resolve(next);
@@ -658,11 +647,12 @@ enum err guest_tcp_open(const struct guest_tcp_config *config, struct guest_tcp 
                               .events = config->events,
                               .credentials = credentials,
                               .listener = -1,
-                              .open_handles = 1};
+                              .open_handles = 2};
     struct errmsg problem;
     if (config->uses_proxy && guest_proxy_from_environment(&tcp->proxy, &problem) != ERR_OK)
         log_line(LOG_WARNING, "ignoring the proxy in https_proxy or all_proxy: %s", problem.text);
     list_init(&tcp->connections);
+    net_names_init(&tcp->names, tcp->loop, tcp);
     uv_timer_init(tcp->loop, &tcp->timer);
     tcp->timer.data = tcp;
     uv_timer_start(&tcp->timer, on_sweep, SWEEP_MS, SWEEP_MS);
@@ -693,4 +683,5 @@ void guest_tcp_close(struct guest_tcp *tcp)
         next = at->next;
         discard(LIST_ITEM(at, struct connection, link));
     }
+    net_names_close(&tcp->names, on_handle_closed);
 }

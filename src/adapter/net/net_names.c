@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/thread.h"
 
+#include <idn2.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,12 +45,23 @@ static void unlock_and_release(struct net_names_mail *mail)
     free(mail);
 }
 
+static bool is_ascii_name(const char *host)
+{
+    while (*host != '\0' && (unsigned char)*host < 0x80)
+        host++;
+    return *host == '\0';
+}
+
 static void *run(void *context)
 {
     struct name *name = context;
     struct net_names_mail *mail = name->mail;
     const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    name->status = getaddrinfo(name->host, NULL, &hints, &name->addresses);
+    char *ascii = NULL; // DNS knows a name in another alphabet only by its Punycode
+    bool is_converted = !is_ascii_name(name->host) &&
+                        idn2_to_ascii_8z(name->host, &ascii, IDN2_NONTRANSITIONAL) == IDN2_OK;
+    name->status = getaddrinfo(is_converted ? ascii : name->host, NULL, &hints, &name->addresses);
+    idn2_free(ascii);
     if (name->status == 0 && name->addresses == NULL)
         name->status = EAI_NONAME;
     CHECK(pthread_mutex_lock(&mail->lock) == 0);

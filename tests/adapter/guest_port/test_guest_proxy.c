@@ -101,6 +101,29 @@ TEST(test_guest_proxy__waits_for_the_whole_header_only_after_a_success)
     assert_int_equal(read_response("SSH-2.0-OpenSSH"), ERR_INVALID);
 }
 
+TEST(test_guest_proxy__each_address_of_a_host_is_tried_in_turn)
+{
+    struct net_address target = address_of("office:5200");
+    struct sockaddr_in first = {.sin_family = AF_INET};
+    struct sockaddr_in6 second = {.sin6_family = AF_INET6};
+    struct addrinfo found[] = {
+        {.ai_addr = (struct sockaddr *)&first, .ai_addrlen = sizeof first, .ai_next = &found[1]},
+        {.ai_addr = (struct sockaddr *)&second, .ai_addrlen = sizeof second}};
+    struct guest_dial dial;
+    guest_dial_init(&dial, &target, false, false);
+    guest_dial_add_addresses(&dial, found, target.port);
+    assert_int_equal(guest_dial_take_address(&dial).ss_family, AF_INET);
+    assert_true(guest_dial_is_hurried(&dial));
+    assert_true(guest_dial_on_failure(&dial, false, "refused"));
+    const struct sockaddr_storage last = guest_dial_take_address(&dial);
+    memcpy(&second, &last, sizeof second);
+    assert_int_equal(second.sin6_family, AF_INET6);
+    assert_int_equal(ntohs(second.sin6_port), 5200);
+    assert_false(guest_dial_is_hurried(&dial));
+    assert_false(guest_dial_on_failure(&dial, false, "refused"));
+    guest_dial_release(&dial);
+}
+
 TEST(test_guest_proxy__a_direct_attempt_that_was_cut_short_is_repeated_after_the_proxy)
 {
     struct net_address target = address_of("office:5200");

@@ -35,7 +35,7 @@ int getaddrinfo(const char *host, const char *service, const struct addrinfo *hi
             continue;
     atomic_fetch_add(&answered, 1);
     *out = NULL;
-    if (strcmp(host, "nobody") == 0)
+    if (strcmp(host, "nobody") == 0 || strcmp(host, "xn--bro-hoa.example") == 0)
         return EAI_NONAME;
     struct addrinfo *found = memory_zeroed(1, sizeof *found);
     struct sockaddr_in *address = memory_zeroed(1, sizeof *address);
@@ -100,6 +100,17 @@ static void find(struct bench *bench, const char *host, struct asker *asker)
     *asker = (struct asker){.told = 0};
     assert_int_equal(net_names_find(&bench->names, host, &asker->lookup, on_found, asker), ERR_OK);
     assert_int_equal(asker->told, 0);
+}
+
+TEST(test_net_names__a_name_in_another_alphabet_is_looked_up_as_punycode)
+{
+    struct bench bench;
+    struct asker asker;
+    begin(&bench);
+    find(&bench, "b\xc3\xbcro.example", &asker);
+    TESTBED_UNTIL(&bench.bed, asker.told == 1);
+    assert_int_equal(asker.status, EAI_NONAME); // the test's resolver knows every other spelling
+    end(&bench);
 }
 
 TEST(test_net_names__slow_names_hold_up_no_other)
