@@ -1,5 +1,6 @@
 #include "cli/util/process.h"
 
+#include "base/check.h"
 #include "cli/util/file.h"
 #include "cli/util/interrupt.h"
 
@@ -7,6 +8,7 @@
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -92,81 +94,58 @@ bool process_running(const struct process *process)
     return process_state(process) != PROCESS_ENDED;
 }
 
-// In the child: never returns. Reports the reason through `report` when the program cannot be
-// started.
-static _Noreturn void become(char *const *arguments, int log, int null, int report)
+// Starts the program in a session of its own. Returns 0 or the error number.
+static int spawn_detached(char *const *arguments, int log, pid_t *child)
 {
-    setsid();
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    signal(SIGPIPE, SIG_DFL);
-    signal(SIGINT, SIG_DFL);
-    bool ready = dup2(null, STDIN_FILENO) >= 0 && dup2(log, STDOUT_FILENO) >= 0 &&
-                 dup2(log, STDERR_FILENO) >= 0 &&
-                 syscall(SYS_close_range, 3, ~0U, CLOSE_RANGE_CLOEXEC) == 0;
-    if (ready)
-        execv(arguments[0], arguments);
-    int reason = errno;
-    if (write(report, &reason, sizeof reason) < 0)
-        _exit(126);
-    _exit(127);
-}
-
-// Waits until the child has become the program: ERR_IO with the reason when it has not.
-static enum err await_program(pid_t child, int report, const char *program, struct errmsg *detail)
-{
-    int reason = 0;
-    ssize_t count;
-    do
-        count = read(report, &reason, sizeof reason);
-    while (count < 0 && errno == EINTR);
-    if (count != (ssize_t)sizeof reason)
-        return ERR_OK;
-    waitpid(child, NULL, 0);
-    return errmsg_set(detail, ERR_IO, "cannot run %s: %s", program, strerror(reason));
+    sigset_t blocked, defaults;
+    sigemptyset(&blocked);
+    sigemptyset(&defaults);
+    sigaddset(&defaults, SIGPIPE);
+    sigaddset(&defaults, SIGINT);
+    // The child must not keep the descriptors that this process has inherited, and musl has no file
+    // action that closes them all.
+    if (syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) != 0)
+        return errno;
+    posix_spawnattr_t attributes;
+    posix_spawn_file_actions_t actions;
+    CHECK(posix_spawnattr_init(&attributes) == 0 &&
+          posix_spawnattr_setsigmask(&attributes, &blocked) == 0 &&
+          posix_spawnattr_setsigdefault(&attributes, &defaults) == 0 &&
+          posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK |
+                                                    POSIX_SPAWN_SETSIGDEF) == 0);
+    CHECK(posix_spawn_file_actions_init(&actions) == 0 &&
+          posix_spawn_file_actions_adddup2(&actions, log, STDOUT_FILENO) == 0 &&
+          posix_spawn_file_actions_adddup2(&actions, log, STDERR_FILENO) == 0 &&
+          posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
+    int reason = posix_spawn(child, arguments[0], &actions, &attributes, arguments, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    posix_spawnattr_destroy(&attributes);
+    return reason;
 }
 
 enum err process_spawn(struct process *process, char *const *arguments, const char *log_path,
                        struct errmsg *detail)
 {
-    int report[2] = {-1, -1};
-    int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    *process = (struct process){0};
     int log = open(log_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    enum err e = ERR_OK;
-    if (null < 0 || log < 0 || pipe2(report, O_CLOEXEC) != 0) {
-        e = errmsg_set(detail, ERR_IO, "cannot open %s: %s", log < 0 ? log_path : "a pipe",
-                       strerror(errno));
-        goto done;
-    }
-    pid_t child = fork();
-    if (child == 0)
-        become(arguments, log, null, report[1]);
-    close(report[1]);
-    report[1] = -1;
-    if (child < 0) {
-        e = errmsg_set(detail, ERR_IO, "cannot start a process: %s", strerror(errno));
-        goto done;
-    }
+    if (log < 0)
+        return errmsg_set(detail, ERR_IO, "cannot open %s: %s", log_path, strerror(errno));
+    pid_t child = 0;
+    int reason = spawn_detached(arguments, log, &child);
+    close(log);
+    if (reason != 0)
+        return errmsg_set(detail, ERR_IO, "cannot run %s: %s", arguments[0], strerror(reason));
     // An unreaped child keeps its /proc entry, so its start time can be read even if it ends at
     // once.
     char state;
-    *process = (struct process){.pid = child};
-    read_boot_id(process->boot_id);
-    e = await_program(child, report[0], arguments[0], detail);
-    if (e == ERR_OK && !read_stat(child, &state, &process->start_time)) {
+    if (!read_stat(child, &state, &process->start_time)) {
         kill(child, SIGKILL);
         waitpid(child, NULL, 0);
-        e = errmsg_set(detail, ERR_IO, "cannot read /proc/%ld/stat", (long)child);
+        return errmsg_set(detail, ERR_IO, "cannot read /proc/%ld/stat", (long)child);
     }
-    if (e != ERR_OK)
-        *process = (struct process){0};
-done:
-    close(null);
-    close(log);
-    close(report[0]);
-    close(report[1]);
-    return e;
+    process->pid = child;
+    read_boot_id(process->boot_id);
+    return ERR_OK;
 }
 
 void process_signal(const struct process *process, int signal)

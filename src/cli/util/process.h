@@ -25,7 +25,8 @@ struct process {
 };
 
 // `arguments` ends with NULL; its first is the path of the program. Output is appended to the file
-// at `log_path`. ERR_IO when the program cannot be started.
+// at `log_path`. ERR_IO when the program cannot be started. Marks all of the caller's descriptors
+// but the standard ones as close-on-exec.
 WARN_UNUSED enum err process_spawn(struct process *process, char *const *arguments,
                                    const char *log_path, struct errmsg *detail);
 

@@ -121,6 +121,23 @@ TEST(test_process__logs_and_tells_its_exit_code)
     remove_place(&place);
 }
 
+TEST(test_process__has_its_own_session_and_inherits_no_descriptor)
+{
+    enum { INHERITED = 77 };
+    struct place place;
+    struct process process;
+    char how[32] = "";
+    make_place(&place);
+    assert_int_equal(dup2(STDERR_FILENO, INHERITED), INHERITED);
+    spawn(&process, "test ! -e /proc/$$/fd/77 && test /proc/$$/fd/0 -ef /dev/null", &place);
+    assert_int_equal(getsid(process.pid), process.pid);
+    assert_true(process_wait(&process, PATIENCE_MS));
+    assert_true(process_reap(&process, how, sizeof how));
+    assert_string_equal(how, "exit code 0");
+    close(INHERITED);
+    remove_place(&place);
+}
+
 // A pid that was given to another process: ours is gone, and the other must not be hurt.
 TEST(test_process__spares_a_stranger_with_its_pid)
 {
