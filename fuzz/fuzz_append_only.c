@@ -35,7 +35,7 @@ static enum aof_state read_all(struct slice bytes, uint64_t *offset, uint64_t *c
     enum aof_state state;
     input_init_slice(&input, bytes);
     (void)aof_reader_recognizes(&input);
-    for (struct slice command; (state = aof_reader_next(&reader, &command)) == AOF_COMMAND;)
+    for (struct slice command; (state = aof_reader_next(&reader, &command)) == AOF_OK;)
         check_command(command);
     CHECK(reader.complete <= reader.offset && reader.offset <= bytes.length);
     input_release(&input);

@@ -14,7 +14,7 @@ void device_resume_observe(struct device_resume *resume, const struct device_ora
     for (uint32_t i = 1; i <= oracle->last; i++)
         if (oracle->writes[i].is_seat && resume->outcomes[i] == OUTCOME_TENTATIVE)
             resume->outcomes[i] = device_oracle_outcome(seats, &oracle->writes[i]);
-    guest_dots_of_person(&seats->known, 0, &decisions);
+    guest_dots_of_person(&seats->known, PERSON_MEMBERS, &decisions);
     if (!seats->lacks_view)
         knowledge_subtract(&decisions, &seats->hidden);
     if (!knowledge_contains(&resume->decisions, &decisions)) {

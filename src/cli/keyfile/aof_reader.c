@@ -6,20 +6,20 @@
 enum { ANNOTATION_BYTES_MAX = 1024, AOF_LENGTH_DIGITS_MAX = 18 };
 
 // The following functions parse the input at `*at` without consuming it, and advance `*at`. They
-// return AOF_COMMAND if they succeed. The start of something valid is AOF_END.
+// return AOF_OK if they succeed. The start of something valid is AOF_END.
 
 static enum aof_state expect_byte(struct input *input, size_t *at, uint8_t expected)
 {
     struct slice bytes = input_peek(input, *at + 1);
     if (bytes.length <= *at)
         return AOF_END;
-    return bytes.bytes[(*at)++] == expected ? AOF_COMMAND : AOF_DAMAGED;
+    return bytes.bytes[(*at)++] == expected ? AOF_OK : AOF_DAMAGED;
 }
 
 static enum aof_state expect_line_end(struct input *input, size_t *at)
 {
     enum aof_state state = expect_byte(input, at, '\r');
-    return state == AOF_COMMAND ? expect_byte(input, at, '\n') : state;
+    return state == AOF_OK ? expect_byte(input, at, '\n') : state;
 }
 
 // Parses a line such as "$12".
@@ -27,7 +27,7 @@ static enum aof_state expect_length(struct input *input, size_t *at, uint8_t mar
                                     uint64_t *length)
 {
     enum aof_state state = expect_byte(input, at, marker);
-    if (state != AOF_COMMAND)
+    if (state != AOF_OK)
         return state;
     struct slice bytes = input_peek(input, *at + AOF_LENGTH_DIGITS_MAX + 1);
     size_t start = *at;
@@ -47,7 +47,7 @@ static enum aof_state expect_word(struct input *input, size_t *at)
 {
     uint64_t length = 0;
     enum aof_state state = expect_length(input, at, '$', &length);
-    if (state != AOF_COMMAND)
+    if (state != AOF_OK)
         return state;
     if (*at + length + strlen("\r\n") > AOF_COMMAND_BYTES_MAX)
         return AOF_TOO_LARGE;
@@ -59,11 +59,11 @@ static enum aof_state expect_command(struct input *input, size_t *at)
 {
     uint64_t count = 0;
     enum aof_state state = expect_length(input, at, '*', &count);
-    if (state == AOF_COMMAND && count == 0)
+    if (state == AOF_OK && count == 0)
         return AOF_DAMAGED;
-    if (state == AOF_COMMAND && count > AOF_COMMAND_WORDS_MAX)
+    if (state == AOF_OK && count > AOF_COMMAND_WORDS_MAX)
         return AOF_TOO_LARGE;
-    for (; state == AOF_COMMAND && count > 0; count--)
+    for (; state == AOF_OK && count > 0; count--)
         state = expect_word(input, at);
     return state;
 }
@@ -76,7 +76,7 @@ static enum aof_state expect_annotation(struct input *input, size_t *at)
     if (end == NULL)
         return length < ANNOTATION_BYTES_MAX ? AOF_END : AOF_DAMAGED;
     *at = (size_t)(end + 1 - bytes.bytes);
-    return AOF_COMMAND;
+    return AOF_OK;
 }
 
 enum aof_state aof_reader_next(struct aof_reader *reader, struct slice *command)
@@ -86,7 +86,7 @@ enum aof_state aof_reader_next(struct aof_reader *reader, struct slice *command)
         bool is_annotation = slice_begins(input_peek(reader->input, 1), slice_of_text("#"));
         enum aof_state state = is_annotation ? expect_annotation(reader->input, &length)
                                              : expect_command(reader->input, &length);
-        if (state != AOF_COMMAND)
+        if (state != AOF_OK)
             return state;
         *command = slice_of(input_peek(reader->input, length).bytes, length);
         input_skip(reader->input, length);
@@ -98,7 +98,7 @@ enum aof_state aof_reader_next(struct aof_reader *reader, struct slice *command)
         if (!reader->is_in_transaction)
             reader->complete = reader->offset;
         if (!is_annotation)
-            return AOF_COMMAND;
+            return AOF_OK;
     }
 }
 

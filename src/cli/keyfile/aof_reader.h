@@ -11,7 +11,7 @@
 enum { AOF_COMMAND_BYTES_MAX = 31 << 20, AOF_COMMAND_WORDS_MAX = 1 << 20 };
 
 enum aof_state {
-    AOF_COMMAND,
+    AOF_OK,
     AOF_END, // also within a command or a transaction, and after an error of the input
     AOF_DAMAGED,
     AOF_TOO_LARGE,

@@ -179,18 +179,17 @@ static enum err read_part(const struct append_only_part *part, struct part_readi
 {
     struct input input;
     struct aof_reader reader = {.input = &input, .offset = part->start, .complete = part->start};
-    enum aof_state state = AOF_COMMAND;
+    enum aof_state state = AOF_OK;
     enum err error = ERR_OK;
     if (fseeko(part->file, (off_t)part->start, SEEK_SET) != 0)
         return fail_to_read(part->path, detail);
     input_init(&input, part->file);
-    for (bool is_first = true;
-         error == ERR_OK && state == AOF_COMMAND && reader.offset < reading->limit;
+    for (bool is_first = true; error == ERR_OK && state == AOF_OK && reader.offset < reading->limit;
          is_first = false) {
         struct slice command = {0};
         state = aof_reader_next(&reader, &command);
-        reading->offset = reader.offset - (state == AOF_COMMAND ? command.length : 0);
-        if (state != AOF_COMMAND)
+        reading->offset = reader.offset - (state == AOF_OK ? command.length : 0);
+        if (state != AOF_OK)
             error = describe_aof_state(state, detail);
         else if (reading->offset < reading->limit) // annotations may have reached the limit
             error = reading->visit(reading->context, command, is_first, detail);

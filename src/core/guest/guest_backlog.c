@@ -32,14 +32,14 @@ void guest_backlogs_release(struct guest_backlogs *backlogs)
         remove_backlog(backlogs, 0);
 }
 
-// Returns the number of backlogs if the device has none.
-static uint32_t find_backlog(const struct guest_backlogs *backlogs, uint64_t device, uint64_t space)
+// Returns NULL if the device has no backlog.
+static struct guest_backlog *find_backlog(const struct guest_backlogs *backlogs, uint64_t device,
+                                          uint64_t space)
 {
-    uint32_t index = 0;
-    while (index < backlogs->count && (backlogs->items[index]->device.device != device ||
-                                       backlogs->items[index]->space != space))
-        index++;
-    return index;
+    for (uint32_t i = 0; i < backlogs->count; i++)
+        if (backlogs->items[i]->device.device == device && backlogs->items[i]->space == space)
+            return backlogs->items[i];
+    return NULL;
 }
 
 static struct slice remaining_writes(const struct guest_backlog *backlog)
@@ -78,8 +78,9 @@ static struct backlog_write next_backlog_write(const struct guest_backlog *backl
     return write;
 }
 
-// A refused write that is allowed lacks only room. Any other may never be accepted, for example
-// because its parent is lost, and must not hold up the rest.
+// A member holds at most 15 undecided writes per device and key (rule R27). A write that is refused
+// for that reason is retried later. A write that is not allowed, for example because its parent is
+// lost, may never be accepted, and must not hold up the rest.
 static bool waits_for_room(struct space *space, struct slice operations)
 {
     for (struct cursor in = cursor_of(operations); cursor_left(&in) > 0;) {
@@ -99,10 +100,15 @@ static bool is_undecided(struct space *space, struct dot dot)
     return space_find_dot(space, dot, &stored, &form) == ERR_OK && form == OPERATION_PUT;
 }
 
-// Applies about as many writes as one PUSH can have. Returns false if that limit has ended the
-// round.
-static bool apply_round(struct guest_backlog *backlog, struct guest_local *local,
-                        const struct guest_access *access)
+enum round_end {
+    ROUND_AT_LIMIT, // the next write can be applied at once
+    ROUND_BLOCKED,  // the next write must wait for the decision of earlier ones
+    ROUND_DONE      // no write is left
+};
+
+// Applies about as many writes as one PUSH can have.
+static enum round_end apply_round(struct guest_backlog *backlog, struct guest_local *local,
+                                  const struct guest_access *access)
 {
     struct guest_quota quota = {.space = NULL};
     struct slice round = remaining_writes(backlog);
@@ -123,7 +129,9 @@ static bool apply_round(struct guest_backlog *backlog, struct guest_local *local
     }
     round.length -= remaining_writes(backlog).length;
     rumors_offer_to_primary(local->gossip, local->effects, access->replica, round);
-    return count < GUEST_PUSH_OPERATIONS_MAX;
+    if (remaining_writes(backlog).length == 0)
+        return ROUND_DONE;
+    return count < GUEST_PUSH_OPERATIONS_MAX ? ROUND_BLOCKED : ROUND_AT_LIMIT;
 }
 
 // A member that was removed from the cluster takes no writes, because its disk may be discarded
@@ -145,10 +153,10 @@ static uint64_t advance_backlog(struct guest_backlog *backlog, struct guest_loca
     // A read visits all undecided writes of linked keys, so a round waits for the previous one.
     if (is_undecided(&access.replica->space, backlog->last))
         return backlog->expires_us;
-    bool awaits_change = apply_round(backlog, local, &access);
-    if (remaining_writes(backlog).length == 0)
+    enum round_end end = apply_round(backlog, local, &access);
+    if (end == ROUND_DONE)
         return UINT64_MAX;
-    return awaits_change ? backlog->expires_us : now_us;
+    return end == ROUND_BLOCKED ? backlog->expires_us : now_us;
 }
 
 uint64_t guest_backlogs_tick(struct guest_backlogs *backlogs, struct guest_local *local)
@@ -183,22 +191,22 @@ enum guest_outcome guest_backlogs_append(struct guest_backlogs *backlogs, struct
                                          const struct guest_access *access, struct slice operations)
 {
     uint64_t space = access->replica->space.id;
-    uint32_t index = find_backlog(backlogs, device->device, space);
-    if (!takes_queued_writes(local, access) || index == GUEST_BACKLOGS_MAX)
+    struct guest_backlog *backlog = find_backlog(backlogs, device->device, space);
+    bool is_full = backlogs->count == GUEST_BACKLOGS_MAX;
+    if (!takes_queued_writes(local, access) || (backlog == NULL && is_full))
         return GUEST_REFUSED;
     if (operations.length == 0 || operations.length > GUEST_BACKLOG_BYTES_MAX ||
         !has_only_tentative_writes(space, operations))
         return GUEST_MALFORMED;
-    if (index == backlogs->count) {
-        struct guest_backlog *added = backlogs->items[backlogs->count++] =
-            memory_new(sizeof *added);
-        *added =
+    if (backlog == NULL) {
+        backlog = backlogs->items[backlogs->count++] = memory_new(sizeof *backlog);
+        *backlog =
             (struct guest_backlog){.device = *device,
                                    .space = space,
                                    .expires_us = local->effects->now_us + GUEST_BACKLOG_IDLE_US};
-        buf_init(&added->operations, GUEST_BACKLOG_BYTES_MAX);
+        buf_init(&backlog->operations, GUEST_BACKLOG_BYTES_MAX);
     }
-    struct buf *held = &backlogs->items[index]->operations;
+    struct buf *held = &backlog->operations;
     if (held->length + operations.length > GUEST_BACKLOG_BYTES_MAX)
         return GUEST_REFUSED;
     buf_append_slice(held, operations);
@@ -208,8 +216,6 @@ enum guest_outcome guest_backlogs_append(struct guest_backlogs *backlogs, struct
 enum err guest_backlogs_find_next(const struct guest_backlogs *backlogs, uint64_t device,
                                   uint64_t space, struct knowledge *out)
 {
-    uint32_t index = find_backlog(backlogs, device, space);
-    return index < backlogs->count
-               ? knowledge_add(out, next_backlog_write(backlogs->items[index]).dot)
-               : ERR_OK;
+    const struct guest_backlog *backlog = find_backlog(backlogs, device, space);
+    return backlog != NULL ? knowledge_add(out, next_backlog_write(backlog).dot) : ERR_OK;
 }

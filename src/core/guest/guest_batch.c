@@ -115,7 +115,7 @@ static void restrict_to_scope(const struct guest_local *local, const struct spac
     } else {
         knowledge_missing(set, &part, set);
         knowledge_missing(set, &space->stable, set);
-        guest_dots_of_person(set, 0, &part);
+        guest_dots_of_person(set, PERSON_MEMBERS, &part);
         knowledge_missing(set, &part, set);
     }
     knowledge_release(&part);

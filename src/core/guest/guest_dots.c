@@ -23,7 +23,7 @@ void guest_dots_from_cluster(const struct space *space, struct knowledge *out)
 {
     struct knowledge own = {0};
     if (space->setting.is_signed) {
-        guest_dots_of_person(&space->known, 0, out);
+        guest_dots_of_person(&space->known, PERSON_MEMBERS, out);
         return;
     }
     guest_dots_of_person(&space->known, space->setting.person, &own);

@@ -5,8 +5,11 @@
 #include "core/causal/origin_range.h"
 #include "core/space/space.h"
 
+// Stands for the members and roaming peers, whose origins belong to no person.
+#define PERSON_MEMBERS 0u
+
 // Replaces `out` with the operation IDs (dots) in `set` that the guest devices of `person` wrote.
-// If `person` is 0, selects those that members and roaming peers wrote.
+// `person` may be PERSON_MEMBERS.
 void guest_dots_of_person(const struct knowledge *set, uint32_t person, struct knowledge *out);
 
 // Replaces `out` with the dots of a guest's replica that it can have received only from the

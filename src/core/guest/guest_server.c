@@ -369,7 +369,7 @@ static bool lacks_member_writes(const struct guest_local *local, const struct sp
                                 const struct knowledge *client_known)
 {
     struct knowledge from_members = {0};
-    guest_dots_of_person(client_known, 0, &from_members);
+    guest_dots_of_person(client_known, PERSON_MEMBERS, &from_members);
     bool lacks = guest_local_is_member(local) && !knowledge_contains(&space->known, &from_members);
     knowledge_release(&from_members);
     return lacks;

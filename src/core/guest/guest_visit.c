@@ -490,7 +490,11 @@ static bool on_damage(struct guest_visit *visit, struct guest_local *local,
             visit->spaces[i].listed_damage = damage->id;
     visit->copy = (struct lost_upload){.space = damage->space, .damage = damage->id};
     visit->listed = NULL;
-    return lost_copy_list(&replica->space, damage->keys, &visit->copy.list) != ERR_INVALID;
+    bool names_lost_keys = damage->keys.length > 0;
+    enum err error = names_lost_keys
+                         ? lost_copy_list(&replica->space, damage->keys, &visit->copy.list)
+                         : lost_copy_list_all(&replica->space, &visit->copy.list);
+    return error != ERR_INVALID;
 }
 
 // Handles a member's reply to a request to change the user's display name. The locally saved name

@@ -37,8 +37,10 @@ bool address_is_good(enum address_use use, const char *option, const char *text)
     if (strlen(text) > ADDRESS_BYTES_MAX)
         return option_refuse(option, "the address is longer than 255 bytes");
     complete(use, text, whole);
-    return net_address_parse(whole, &address) == ERR_OK ||
-           net_address_check(text, &address, &why) == ERR_OK || option_refuse(option, why.text);
+    if (net_address_parse(whole, &address) != ERR_OK &&
+        net_address_check(text, &address, &why) != ERR_OK)
+        return option_refuse(option, why.text);
+    return true;
 }
 
 void address_reach(const char *listen, const char *const *others, size_t count,

@@ -188,7 +188,7 @@ static void encode_decision_list(const struct decisions_comparison *comparison, 
     knowledge_missing(&comparison->former.known, &comparison->current->known, &lost);
     knowledge_subtract(&lost, &comparison->former.hidden);
     if (!comparison->has_gaps)
-        guest_dots_of_person(&lost, 0, &seen);
+        guest_dots_of_person(&lost, PERSON_MEMBERS, &seen);
     (void)lost_list_make(out, &seen, &comparison->entries);
     knowledge_release(&seen);
     knowledge_release(&lost);

@@ -384,7 +384,7 @@ static bool is_successor(const struct guest_local *local, const struct guest_for
 static bool has_lost_decisions(const struct guest_former *former, const struct space *successor)
 {
     struct knowledge from_members = {0};
-    guest_dots_of_person(&former->known, 0, &from_members);
+    guest_dots_of_person(&former->known, PERSON_MEMBERS, &from_members);
     bool has_lost = !knowledge_contains(&successor->known, &from_members);
     knowledge_release(&from_members);
     return has_lost;

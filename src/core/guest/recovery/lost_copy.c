@@ -37,22 +37,36 @@ static enum err append_key_entries(struct space *space, struct slice key, struct
     return error;
 }
 
-enum err lost_copy_list(struct space *space, struct slice keys, struct buf *out)
+// Makes the list from `entries`, unless collecting them has failed with `error`, and releases them.
+static enum err finish_copy_list(struct space *space, struct buf *entries, enum err error,
+                                 struct buf *out)
 {
     struct knowledge seen = {0};
-    struct buf entries;
     buf_release(out);
-    buf_init(&entries, LOST_LIST_BYTES_MAX);
-    enum err error =
-        keys.length == 0 ? guest_dots_walk_all(space, append_copy_entry, &entries) : ERR_OK;
-    for (struct cursor in = cursor_of(keys); error == ERR_OK && cursor_left(&in) > 0;)
-        error = append_key_entries(space, cursor_counted(&in), &entries);
     // In a damaged replica, a missing value does not prove that it was replaced or deleted.
     if (!space->damaged)
-        guest_dots_of_person(&space->known, 0, &seen);
-    if (error == ERR_OK && !lost_list_make(out, &seen, &entries))
+        guest_dots_of_person(&space->known, PERSON_MEMBERS, &seen);
+    if (error == ERR_OK && !lost_list_make(out, &seen, entries))
         error = ERR_TOO_LARGE;
     knowledge_release(&seen);
-    buf_release(&entries);
+    buf_release(entries);
     return error;
+}
+
+enum err lost_copy_list(struct space *space, struct slice keys, struct buf *out)
+{
+    struct buf entries;
+    enum err error = ERR_OK;
+    buf_init(&entries, LOST_LIST_BYTES_MAX);
+    for (struct cursor in = cursor_of(keys); error == ERR_OK && cursor_left(&in) > 0;)
+        error = append_key_entries(space, cursor_counted(&in), &entries);
+    return finish_copy_list(space, &entries, error, out);
+}
+
+enum err lost_copy_list_all(struct space *space, struct buf *out)
+{
+    struct buf entries;
+    buf_init(&entries, LOST_LIST_BYTES_MAX);
+    enum err error = guest_dots_walk_all(space, append_copy_entry, &entries);
+    return finish_copy_list(space, &entries, error, out);
 }

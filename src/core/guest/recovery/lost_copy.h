@@ -5,8 +5,10 @@
 
 #include "core/space/space.h"
 
-// `keys` is the member's list of lost keys (key_list.h), and may be any bytes. If it is empty, the
-// result has all keys. Replaces `out` with the pieces of the list, or empties it after an error.
+// `keys` is the member's list of lost keys (key_list.h), and may be any bytes. Replaces `out` with
+// the pieces of the list, or empties it after an error.
 WARN_UNUSED enum err lost_copy_list(struct space *space, struct slice keys, struct buf *out);
+// Like lost_copy_list, but lists every key of the replica.
+WARN_UNUSED enum err lost_copy_list_all(struct space *space, struct buf *out);
 
 #endif

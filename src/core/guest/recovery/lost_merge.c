@@ -21,7 +21,7 @@ enum err lost_merge_open(struct lost_merge *merge, const struct gossip *gossip,
     struct knowledge decisions = {0};
     *merge = (struct lost_merge){.damage = lost_store_damage(replica)};
     if (merge->damage != 0)
-        guest_dots_of_person(&replica->space.stable, 0, &decisions);
+        guest_dots_of_person(&replica->space.stable, PERSON_MEMBERS, &decisions);
     buf_init(&merge->lists, LOST_MERGE_BYTES_MAX);
     enum err error = lost_store_load(gossip, replica, &merge->lists);
     for (struct cursor in = cursor_of(buf_slice(&merge->lists));

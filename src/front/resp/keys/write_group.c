@@ -46,7 +46,10 @@ static void distribute_results(const struct write_group *group, const struct rep
         part.value = take_results(&in, RULE(GROUP_RESULTS) ? member->transactions : SIZE_MAX);
         part.error = in.failed ? ERR_UNKNOWN : ERR_OK;
         bool has_not_run = !in.failed && part.value.length == 0;
-        client_answer(member->client, 0, has_not_run ? NULL : &part);
+        if (has_not_run)
+            client_resubmit_alone(member->client);
+        else
+            client_answer(member->client, 0, &part);
     }
 }
 
@@ -63,9 +66,12 @@ static void on_group_reply(void *context, const struct reply *reply)
         client_answer(group->members[0].client, 0, reply);
     else if (reply->error == ERR_OK)
         distribute_results(group, reply);
+    else if (is_dissolved)
+        for (size_t i = 0; i < group->count; i++)
+            client_resubmit_alone(group->members[i].client);
     else
         for (size_t i = 0; i < group->count; i++)
-            client_answer(group->members[i].client, 0, is_dissolved ? NULL : reply);
+            client_answer(group->members[i].client, 0, reply);
     free(group);
 }
 
