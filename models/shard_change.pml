@@ -26,7 +26,7 @@
 // facts that stay true, but a replica gets only the newest VAL. Writes are durable at once, and
 // there are no learners or deletes.
 //
-// With UPGRADE, epoch 1 runs the per-key protocol of older releases, and map 2 starts the shards.
+// With UPGRADE, epoch 1 runs the per-key protocol that wrote the oldest stores, and map 2 starts the shards.
 // Map 2 can come at any step, so the first takeover meets every state that epoch 1 can leave. The
 // slots then stay together.
 //

@@ -101,9 +101,8 @@ enum err secret_file_parse(struct slice bytes, struct buf *scratch, struct slice
     if (kind == NULL)
         return ERR_OK;
     return errmsg_set(problem, ERR_INVALID,
-                      "its first line is %s, but the secret must be on the first line. Earlier "
-                      "releases used that line as the secret. If this file is in use, rotate the "
-                      "secret before upgrading: write the output of `openssl rand -hex 32` to the "
-                      "file on every node (see docs/operating/upgrading.md)",
+                      "its first line is %s, but the secret must be on the first line. If that "
+                      "line has served as the secret, it is easy to guess, so rotate the secret: "
+                      "write the output of `openssl rand -hex 32` to the file on every node",
                       kind);
 }

@@ -4,9 +4,8 @@
 // encoding that transcode.h accepts.
 //
 // A first line that is a comment or the header of a file format is easy to guess, so it is an
-// error. Such a line cannot simply be skipped, because earlier releases used it as the secret. A
-// node that silently chose another line would lock out its clients and peers during a rolling
-// upgrade.
+// error. Such a line cannot simply be skipped, because clients may already use it as the secret. A
+// node that silently chose another line would lock them out.
 #ifndef BRUSIO_BASE_SECRET_FILE_H
 #define BRUSIO_BASE_SECRET_FILE_H
 

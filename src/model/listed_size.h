@@ -1,6 +1,5 @@
 // A listing of a strong keyspace reports a key's type in the highest byte of
-// `list_entry.value_bytes`. That byte is 0 for a string, so older releases read such entries as
-// before.
+// `list_entry.value_bytes`. That byte is 0 for a string.
 #ifndef BRUSIO_MODEL_LISTED_SIZE_H
 #define BRUSIO_MODEL_LISTED_SIZE_H
 

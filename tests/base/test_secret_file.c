@@ -63,7 +63,7 @@ TEST(test_secret_file__rejects_comments_and_headers)
     };
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         expect_error(slice_of_text(files[i][0]), files[i][1]);
-        expect_error(slice_of_text(files[i][0]), "rotate the secret before upgrading");
+        expect_error(slice_of_text(files[i][0]), "rotate the secret");
     }
 }
 

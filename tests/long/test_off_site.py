@@ -114,7 +114,7 @@ class OffSite(off_site.OffSiteTest):
         self.assertEqual(job.returncode, 1)
 
     def store_untagged(self, backup: bytes, host: str, day: int) -> None:
-        """Stores a snapshot as release 0.5.0 did."""
+        """Stores a snapshot without the tag of its cluster."""
         ran = cluster.run_program("restic", "backup", "--stdin", "--stdin-filename=brusio.backup", "--host", host,
                                   f"--time=2001-01-0{day} 12:00:00", standard_input=backup,
                                   environment=self.environment())

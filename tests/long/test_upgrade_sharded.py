@@ -1,6 +1,6 @@
 """A sharded cluster of the previous release is upgraded and regrouped while clients write.
 
-The cluster starts from the directories of 0.2.0, the last release that created scattered keyspaces.
+The cluster starts from stored directories whose keyspaces are scattered over many small shards.
 """
 
 import contextlib

@@ -1,4 +1,4 @@
-"""What goes between nodes is sealed, unless one of them speaks plainly, as older releases do."""
+"""The traffic between two nodes is encrypted, unless one of them has --plain-peers."""
 
 from __future__ import annotations
 

@@ -58,7 +58,7 @@ class Restore(cluster.ClusterTest):
             self.assertEqual((restored["min_in_sync"], restored["min_in_sync_auto"]), (2, True))
 
     def test_a_backup_in_format_1_restores_whole(self) -> None:
-        """Commit 27053bd wrote the fixture. Never write it again."""
+        """No current program writes this format, so the fixture must never be replaced."""
         nodes = self.new_cluster(1)
         outcome = restore(nodes, FIXTURE)
         self.assertEqual(outcome["keys"], 11)

@@ -137,7 +137,7 @@ static ssize_t library_pull(gnutls_transport_ptr_t pair, void *into, size_t room
     return (ssize_t)length;
 }
 
-// Returns the first end, for use with GnuTLS's own record layer, as in release 0.1.
+// Returns the first end, for use with GnuTLS's own record layer.
 static gnutls_session_t shake_with_library(struct pair *pair)
 {
     assert_int_equal(shake(pair, "one key", "one key"), ERR_OK);

@@ -101,8 +101,8 @@ TEST(test_page__is_no_other_text)
     links_expect_bad(texts, sizeof texts / sizeof texts[0]);
 }
 
-// What earlier releases called the thing that a link names still finds its thread.
-TEST(test_page__is_found_by_identities_of_earlier_releases)
+// A thread that is stored under a former identity of its link is still found.
+TEST(test_page__is_found_by_former_identities)
 {
     static const char *const pairs[][2] = {
         {"http://www.A.org:80/b/?d=2&c=%20#top", "http://www.a.org/b/?d=2&c=%20"},

@@ -134,8 +134,8 @@ TEST(test_key_file__removes_formula_guards_only_from_exports)
     expect("a.csv", "key,value,encoding,expires\na,'=1,,\n", "a==1; apostrophe_removed");
 }
 
-// Release 27053bd did not quote spaces, did not guard Base64, and wrote commas to a .tsv file.
-TEST(test_key_file__reads_exports_of_earlier_releases_exactly)
+// The oldest exports have unquoted spaces, unguarded Base64, and commas in a .tsv file.
+TEST(test_key_file__reads_the_oldest_exports_exactly)
 {
     expect("a.tsv",
            "key,value,encoding,expires\r\n ,,,\r\na, 1 ,,\r\nb,\"'-x'\",,\r\nc,\"''=1\",,\r\n"

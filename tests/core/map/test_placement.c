@@ -195,7 +195,7 @@ TEST(test_placement__keeps_its_invariants_for_random_zones_and_changes)
     }
 }
 
-// Release 0.2.0 balanced the slots without regard to the number of groups.
+// Balances the slots without regard to the number of groups.
 static void scatter_over_twelve(void)
 {
     start("-");

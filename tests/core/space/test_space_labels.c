@@ -130,8 +130,8 @@ static void write_some(struct space_bench *bench, unsigned count)
     }
 }
 
-// A store of an earlier release has no index, one of other rules a wrong one: it is made in steps,
-// through restarts and beside writes, and until then all keys are listed.
+// A store may have no index, or one that other rules made. The index is then rebuilt in steps,
+// across restarts and during writes, and until then all keys are listed.
 TEST(test_space_labels__are_made_anew_by_other_rules)
 {
     struct space_bench *bench = begin(NULL);

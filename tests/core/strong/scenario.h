@@ -112,7 +112,7 @@ void scenario_alter_record(struct strong_bench *bench, node_id id, const char *k
 // Adds a record to a node's durable store and to its digest, past the protocol.
 void scenario_store_record(struct strong_bench *bench, node_id id, const char *key,
                            const struct record *record);
-// Marks a stored record as uncommitted, in the way of the releases up to 27053bd.
+// Marks a stored record as uncommitted, with a write intent of its own, as in the oldest stores.
 void scenario_store_old_intent(struct strong_bench *bench, node_id id, const char *key);
 // Gives a node's store `count` keys in the slot of BENCH_TAG, with rising versions of epoch 1.
 // Returns the last version.

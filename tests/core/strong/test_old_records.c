@@ -1,4 +1,4 @@
-// What the releases up to 27053bd left in a store: a write intent for each key, and tombstones.
+// The oldest stores have a write intent for each key, and tombstones.
 
 #include "scenario.h"
 #include "testing.h"

@@ -157,7 +157,7 @@ TEST(test_prefix__a_down_replica_keeps_it_until_a_map_drops_the_replica)
     bench_free(bench);
 }
 
-// The digest notes of an older release do not have the newest versions either.
+// The oldest digest notes do not have the newest versions either.
 static void forget_digests(struct memory_disk *disk)
 {
     for (size_t i = disk->pair_count; i > 0; i--) {

@@ -373,7 +373,7 @@ TEST(test_range_listing__bounds_are_exact_among_long_keys_with_the_same_start)
     bench_free(bench);
 }
 
-// Stores keys as an older release would have, without index entries.
+// Stores keys without index entries.
 static void store_old_keys(struct memory_disk *disk, unsigned count)
 {
     struct buf record;

@@ -2,8 +2,7 @@
 //
 // The counters are stored atomically with the records. Each store batch includes a metadata entry
 // (a "note") with the counters that it has changed. Every few hundred batches, one note with all
-// counters replaces those notes. A keyspace without notes, such as one written by an older release,
-// is counted by a background scan.
+// counters replaces those notes. A keyspace without notes is counted by a background scan.
 //
 // Invariant: the counters cover exactly the stored keys that the scan has passed and that no
 // FLUSHDB has hidden. An expired key is counted until its delete is written.

@@ -4,8 +4,8 @@
 // has an entry for each key, made of the keyspace ID and the key's sort position (key_position.h).
 // The entry's value is empty, except for a long key: its slot cannot be computed from its position,
 // so the value holds the slot. An entry is written in the store batch that creates its record, and
-// removed in the one that deletes it. An overwrite does not touch the index. A keyspace that an
-// older release has written is indexed by a background scan. If a keyspace's options turn the index
+// removed in the one that deletes it. An overwrite does not touch the index. A keyspace that was
+// stored without an index is indexed by a background scan. If a keyspace's options turn the index
 // off or on again, background scans remove or add its entries.
 //
 // Invariant: once a keyspace's index is ready, each of its stored keys has an entry. That includes

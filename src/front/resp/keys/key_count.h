@@ -18,7 +18,7 @@ bool key_count_is_possible(const struct client *client, uint32_t keyspace);
 
 // Requests the key counts of the hash slots in `slots`. The request goes to a replica of the first
 // slot, which reports on all requested slots that it stores. The reply is ERR_NOT_YET while that
-// replica is still counting data that an older release wrote.
+// replica is still counting keys that were stored without counters.
 void key_count_ask(struct client *client, unsigned place, uint32_t keyspace,
                    const struct slot_set *slots, client_respond *respond);
 bool key_count_decode(const struct reply *reply, struct counted *out);

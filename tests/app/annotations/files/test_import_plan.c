@@ -225,7 +225,7 @@ TEST(test_import_plan__finds_its_notes_from_another_time_zone)
 {
     expect_same_notes_in_another_zone(
         "url,title,date\nhttp://a,A,2024-03-25\nhttp://a,B,2024-03-25 01:00\n");
-    // With offsets, the rows get the ids that earlier releases gave them in that zone.
+    // With offsets, the rows get the ids that stored imports of that zone have.
     expect_same_notes_in_another_zone("url,title,date\nhttp://a,A,2024-03-25T00:00+01:00\n"
                                       "http://a,B,2024-03-25T01:00+01:00\n");
 }
