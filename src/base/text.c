@@ -32,13 +32,16 @@ bool text_begins(struct slice text, const char *word)
     return true;
 }
 
+static bool is_trimmed_byte(uint8_t byte)
+{
+    return byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
+}
+
 struct slice text_trim(struct slice text)
 {
-    static const char blanks[] = " \t\r\n";
-    while (text.length > 0 && memchr(blanks, text.bytes[0], sizeof blanks - 1) != NULL)
+    while (text.length > 0 && is_trimmed_byte(text.bytes[0]))
         text = slice_of(text.bytes + 1, text.length - 1);
-    while (text.length > 0 &&
-           memchr(blanks, text.bytes[text.length - 1], sizeof blanks - 1) != NULL)
+    while (text.length > 0 && is_trimmed_byte(text.bytes[text.length - 1]))
         text.length--;
     return text;
 }

@@ -7,6 +7,10 @@ enum { SEQUENCE_BYTES_MAX = 4 };
 size_t utf8_read(struct slice text, uint32_t *point)
 {
     ucs4_t read;
+    if (text.length > 0 && text.bytes[0] < 0x80) {
+        *point = text.bytes[0];
+        return 1;
+    }
     int length = text.length > 0 ? u8_mbtoucr(&read, text.bytes, text.length) : 0;
     if (length <= 0)
         return 0;
@@ -27,7 +31,14 @@ void utf8_append(struct buf *out, uint32_t point)
 
 bool utf8_is_valid(struct slice text)
 {
-    return u8_check(text.bytes, text.length) == NULL;
+    // The library checks one byte at a time, so a prefix in ASCII is skipped in words.
+    size_t ascii = 0;
+    for (uint64_t word; text.length - ascii >= sizeof word; ascii += sizeof word) {
+        memcpy(&word, text.bytes + ascii, sizeof word);
+        if ((word & UINT64_C(0x8080808080808080)) != 0)
+            break;
+    }
+    return ascii == text.length || u8_check(text.bytes + ascii, text.length - ascii) == NULL;
 }
 
 size_t utf8_prefix(struct slice text, size_t bytes_max)

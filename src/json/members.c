@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "base/utc_time.h"
 #include "base/utf8.h"
+#include "json/document.h"
 
 #include <inttypes.h>
 
@@ -149,14 +150,8 @@ json_t *members_new_time(uint64_t time_ms)
     return string;
 }
 
-static int append_piece(const char *bytes, size_t length, void *context)
-{
-    buf_append(context, bytes, length);
-    return 0;
-}
-
 void members_write(struct buf *out, json_t *object)
 {
-    CHECK(json_dump_callback(object, append_piece, out, JSON_COMPACT) == 0);
+    document_append(out, object);
     json_decref(object);
 }

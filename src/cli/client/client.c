@@ -4,6 +4,7 @@
 #include "cli/util/interrupt.h"
 #include "cli/client/probe.h"
 #include "cli/client/transfer.h"
+#include "json/document.h"
 
 #include <curl/curl.h>
 #include <stdio.h>
@@ -313,8 +314,7 @@ enum err client_ask_json(struct client *client, enum method method, const char *
     }
     enum err e = client_ask(client, &request, &answer, detail);
     if (e == ERR_OK && reply != NULL) {
-        *reply =
-            json_loadb((const char *)answer.body.bytes, answer.body.length, JSON_ALLOW_NUL, NULL);
+        *reply = document_parse(buf_slice(&answer.body), DOCUMENT_KEEPS_LAST_DUPLICATE, NULL);
         if (!json_is_object(*reply)) {
             json_decref(*reply);
             *reply = NULL;

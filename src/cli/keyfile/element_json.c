@@ -1,8 +1,8 @@
 #include "cli/keyfile/element_json.h"
 
 #include "base/base64.h"
-#include "base/utf8.h"
 #include "cli/keyfile/json_tokens.h"
+#include "json/strings.h"
 
 #define BASE64_SUFFIX "_base64"
 
@@ -17,26 +17,14 @@ static bool is_entry_fields(enum element_kind kind, size_t part)
 
 // --- writing
 
-static void append_escaped(struct buf *out, struct slice text)
-{
-    for (size_t i = 0; i < text.length; i++) {
-        uint8_t byte = text.bytes[i];
-        if (byte == '"' || byte == '\\')
-            buf_append_u8(out, '\\');
-        if (byte == '\n')
-            buf_append_slice(out, slice_of_text("\\n"));
-        else if (byte < ' ')
-            buf_append_format(out, "\\u%04x", byte);
-        else
-            buf_append_u8(out, byte);
-    }
-}
-
 static void append_member(struct buf *out, const char *name, struct slice bytes, bool is_large)
 {
-    bool is_text = !is_large && utf8_is_valid(bytes);
-    buf_append_format(out, "\"%s%s\":\"", name, is_text ? "" : BASE64_SUFFIX);
-    (is_text ? append_escaped : base64_append)(out, bytes);
+    if (!is_large) {
+        json_append_bytes(out, name, bytes);
+        return;
+    }
+    buf_append_format(out, "\"%s" BASE64_SUFFIX "\":\"", name);
+    base64_append(out, bytes);
     buf_append_u8(out, '"');
 }
 

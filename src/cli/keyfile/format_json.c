@@ -11,10 +11,10 @@
 #include "base/check.h"
 #include "base/csv.h"
 #include "base/text.h"
+#include "base/utc_time.h"
 #include "cli/keyfile/element_json.h"
 #include "cli/keyfile/json_tokens.h"
-#include "cli/util/output.h"
-#include "json/members.h"
+#include "json/strings.h"
 
 enum { MEMBERS_MAX = 256, OBJECT_BYTES_MAX = 16 << 20 };
 
@@ -274,44 +274,42 @@ static enum err read_json(struct key_reader *reader)
 
 // --- writing
 
-static json_t *begin_object(struct slice key)
+static void begin_object(struct buf *out, struct slice key)
 {
-    json_t *object = json_object();
-    if (key.length > 0)
-        output_json_bytes(object, "key", key);
-    else
-        members_put(object, "key_base64", json_string(""));
-    return object;
+    json_append_raw(out, "{");
+    json_append_bytes(out, key.length > 0 ? "key" : "key_base64", key);
 }
 
-static void put_expiry(json_t *object, uint64_t expiry_ms)
+static void append_expiry(struct buf *out, uint64_t expiry_ms)
 {
-    if (expiry_ms != 0)
-        members_put(object, "expires", members_new_time(expiry_ms));
+    if (expiry_ms == 0)
+        return;
+    json_append_raw(out, ",\"expires\":\"");
+    utc_time_append(out, expiry_ms);
+    json_append_raw(out, "\"");
 }
 
 static void write_line(struct buf *out, const struct snapshot_entry *entry)
 {
-    json_t *object = begin_object(entry->key);
-    output_json_bytes(object, "value", entry->value);
-    put_expiry(object, entry->expiry_ms);
-    members_write(out, object);
-    buf_append_u8(out, '\n');
+    begin_object(out, entry->key);
+    json_append_raw(out, ",");
+    json_append_bytes(out, "value", entry->value);
+    append_expiry(out, entry->expiry_ms);
+    json_append_raw(out, "}\n");
 }
 
 static void write_json_chunk(struct buf *out, const struct snapshot_entry *entry,
                              struct element_decoder *decoder)
 {
-    json_t *object = begin_object(entry->key);
-    members_put(object, "type", json_string(value_type_name(entry->type)));
-    put_expiry(object, entry->expiry_ms);
+    begin_object(out, entry->key);
+    json_append_raw(out, ",\"type\":");
+    json_append_string(out, slice_of_text(value_type_name(entry->type)));
+    append_expiry(out, entry->expiry_ms);
     if (!decoder->header.is_last)
-        members_put(object, "more", json_true());
-    members_write(out, object);
-    out->length--; // the closing brace
-    buf_append_slice(out, slice_of_text(",\"items\":"));
+        json_append_raw(out, ",\"more\":true");
+    json_append_raw(out, ",\"items\":");
     element_json_write(out, decoder);
-    buf_append_slice(out, slice_of_text("}\n"));
+    json_append_raw(out, "}\n");
 }
 
 const struct key_format key_format_json = {.extension = ".jsonl",

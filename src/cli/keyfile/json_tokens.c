@@ -1,7 +1,6 @@
 #include "cli/keyfile/json_tokens.h"
 
-#include "base/text.h"
-#include "base/utf8.h"
+#include "json/strings.h"
 
 enum { DEPTH_MAX = 256 };
 
@@ -9,6 +8,7 @@ enum { DEPTH_MAX = 256 };
 struct scan {
     struct slice text;
     size_t at;
+    uint64_t lines; // the line breaks before `at`
 };
 
 static int next(const struct scan *scan)
@@ -23,10 +23,12 @@ static bool take(struct scan *scan, char byte)
     return found;
 }
 
-static void skip_whitespace(struct scan *scan)
+static inline void skip_whitespace(struct scan *scan)
 {
-    while (take(scan, ' ') || take(scan, '\n') || take(scan, '\r') || take(scan, '\t'))
-        continue;
+    for (int byte; (byte = next(scan)) == ' ' || byte == '\n' || byte == '\r' || byte == '\t';) {
+        scan->lines += byte == '\n';
+        scan->at++;
+    }
 }
 
 static bool skip_word(struct scan *scan, const char *word)
@@ -60,12 +62,13 @@ static bool skip_string(struct scan *scan)
 {
     if (!take(scan, '"'))
         return false;
-    while (next(scan) >= ' ' && next(scan) != '"') {
-        if (take(scan, '\\') && next(scan) < ' ')
+    for (;; scan->at++) {
+        scan->at = json_find_escape(scan->text, scan->at);
+        if (!take(scan, '\\'))
+            return take(scan, '"');
+        if (next(scan) < ' ')
             return false;
-        scan->at++;
     }
-    return take(scan, '"');
 }
 
 static bool skip_scalar(struct scan *scan)
@@ -115,13 +118,15 @@ static bool skip_value(struct scan *scan, unsigned depth)
 
 static void tokens_consume(struct json_tokens *tokens, const struct scan *scan)
 {
-    for (size_t i = 0; i < scan->at; i++)
-        tokens->line += scan->text.bytes[i] == '\n';
+    tokens->line += scan->lines;
     input_skip(tokens->input, scan->at);
 }
 
 int json_tokens_peek(struct json_tokens *tokens)
 {
+    struct slice buffered = tokens->input->window;
+    if (buffered.length > 0 && buffered.bytes[0] > ' ')
+        return buffered.bytes[0];
     for (;;) {
         struct scan scan = {.text = input_peek(tokens->input, 1)};
         skip_whitespace(&scan);
@@ -158,60 +163,35 @@ static enum err scan_value(struct json_tokens *tokens, struct scan *scan, struct
     }
 }
 
-// Reads the four digits of a \u escape. Sets `in->failed` if they are not hexadecimal.
-static uint32_t take_code_unit(struct cursor *in)
-{
-    uint32_t unit = 0;
-    for (int i = 0; i < 4; i++) {
-        int digit = text_hex_value(cursor_u8(in));
-        in->failed |= digit < 0;
-        unit = unit << 4 | ((uint32_t)digit & 15);
-    }
-    return unit;
-}
-
-// Decodes the JSON escape after a backslash. Returns false if it is unknown or an unpaired
-// surrogate.
-static bool append_escape(struct buf *out, struct cursor *in)
-{
-    static const char letters[] = "\"\\/bfnrt";
-    uint8_t byte = cursor_u8(in);
-    const char *letter = memchr(letters, byte, strlen(letters));
-    if (letter != NULL)
-        buf_append_u8(out, (uint8_t) "\"\\/\b\f\n\r\t"[letter - letters]);
-    if (byte != 'u')
-        return letter != NULL;
-    uint32_t point = take_code_unit(in);
-    if (point >= 0xd800 && point < 0xe000) {
-        bool is_pair = point < 0xdc00 && slice_equal(cursor_bytes(in, 2), slice_of_text("\\u"));
-        uint32_t low = take_code_unit(in);
-        if (!is_pair || low < 0xdc00 || low >= 0xe000)
-            return false;
-        point = 0x10000 + ((point & 0x3ff) << 10 | (low & 0x3ff));
-    }
-    utf8_append(out, point);
-    return !in->failed;
-}
-
 static enum err append_string(struct buf *out, struct slice quoted, struct errmsg *problem)
 {
-    struct cursor in = cursor_of(slice_of(quoted.bytes + 1, quoted.length - 2));
-    for (const uint8_t *escape; (escape = memchr(in.next, '\\', cursor_left(&in))) != NULL;) {
-        buf_append(out, in.next, (size_t)(escape - in.next));
-        in.next = escape + 1;
-        if (!append_escape(out, &in))
-            return errmsg_set(problem, ERR_INVALID,
-                              "cannot decode an escape in a JSON string; write a literal "
-                              "backslash as two backslashes");
-    }
-    buf_append(out, in.next, cursor_left(&in));
-    return ERR_OK;
+    if (json_append_unescaped(out, slice_of(quoted.bytes + 1, quoted.length - 2)))
+        return ERR_OK;
+    return errmsg_set(problem, ERR_INVALID,
+                      "cannot decode an escape in a JSON string; write a literal backslash as two "
+                      "backslashes");
+}
+
+// Consumes the next string if it is buffered, has no escapes and fits. Most strings are like that,
+// and need only one pass.
+static bool take_plain_string(struct json_tokens *tokens, struct buf *out)
+{
+    struct slice buffered = tokens->input->window;
+    size_t end = json_find_escape(buffered, 1);
+    if (end == buffered.length || buffered.bytes[end] != '"' || out->overflown ||
+        end >= JSON_TOKENS_VALUE_BYTES_MAX || end > out->max - out->length)
+        return false;
+    buf_append(out, buffered.bytes + 1, end - 1);
+    input_skip(tokens->input, end + 1);
+    return true;
 }
 
 enum err json_tokens_value(struct json_tokens *tokens, struct buf *out, struct errmsg *problem)
 {
     struct scan scan;
     bool is_string = json_tokens_peek(tokens) == '"';
+    if (is_string && take_plain_string(tokens, out))
+        return ERR_OK;
     enum err error = scan_value(tokens, &scan, problem);
     if (error == ERR_OK && is_string)
         error = append_string(out, slice_of(scan.text.bytes, scan.at), problem);

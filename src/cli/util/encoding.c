@@ -4,7 +4,12 @@
 
 void encoding_printable(struct buf *out, struct slice bytes)
 {
-    for (size_t i = 0; i < bytes.length;) {
+    size_t plain = 0;
+    while (plain < bytes.length && bytes.bytes[plain] >= ' ' && bytes.bytes[plain] <= '~' &&
+           bytes.bytes[plain] != '\\' && plain < out->max - out->length)
+        plain++;
+    buf_append(out, bytes.bytes, plain);
+    for (size_t i = plain; i < bytes.length;) {
         const uint8_t *next = bytes.bytes + i;
         uint32_t point = 0;
         size_t length = utf8_read(slice_of(next, bytes.length - i), &point);

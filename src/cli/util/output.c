@@ -73,12 +73,12 @@ bool output_read_bytes(struct buf *out, const json_t *object, const char *name)
     char base64_name[MEMBER_BYTES_MAX];
     const json_t *text = json_object_get(object, name);
     size_t before = out->length;
-    name_base64(base64_name, name);
-    const char *base64 = json_string_value(json_object_get(object, base64_name));
     if (json_is_string(text)) {
         buf_append(out, json_string_value(text), json_string_length(text));
         return !out->overflown;
     }
+    name_base64(base64_name, name);
+    const char *base64 = json_string_value(json_object_get(object, base64_name));
     if (base64 != NULL && base64_read(out, slice_of_text(base64)) == ERR_OK)
         return true;
     out->length = before;

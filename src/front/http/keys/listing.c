@@ -2,15 +2,13 @@
 // (sorted_listing.c) whenever possible. This file also implements the listing by slot.
 #include "base/base64.h"
 #include "base/percent.h"
+#include "front/http/keys/key_members.h"
 #include "front/http/keys/sorted_listing.h"
-#include "front/http/server/entity_tag.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
 #include "front/http/server/target.h"
 #include "model/listed_size.h"
 #include "model/value_type.h"
-
-#include <inttypes.h>
 
 enum { CURSOR_BYTES_MAX = 2 + LONG_NAME_BYTES };
 
@@ -63,15 +61,13 @@ static bool take_prefix(struct exchange *exchange, struct slice *out)
 
 static void append_entry(struct buf *out, const struct list_entry *entry)
 {
-    char tag[ENTITY_TAG_BYTES];
-    entity_tag_format(entry->stamp, 0, tag);
     json_append_raw(out, "{");
     json_append_bytes(out, "key", entry->key);
-    json_append_raw(out, ",\"etag\":");
-    json_append_string(out, slice_of_text(tag));
-    buf_append_format(out, ",\"type\":\"%s\",\"size\":%" PRIu64 "}",
-                      value_type_name(listed_size_type(entry->value_bytes)),
-                      listed_size_bytes(entry->value_bytes));
+    key_members_append_etag(out, entry->stamp);
+    key_members_append_type(out, listed_size_type(entry->value_bytes));
+    json_append_raw(out, ",\"size\":");
+    json_append_integer(out, (int64_t)listed_size_bytes(entry->value_bytes));
+    json_append_raw(out, "}");
 }
 
 static void append_cursor(struct buf *out, const struct list_cursor *cursor)

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/percent.h"
 #include "core/strong/listing/range_merge.h"
-#include "front/http/server/entity_tag.h"
+#include "front/http/keys/key_members.h"
 #include "front/http/server/json_text.h"
 #include "front/http/server/lifetime.h"
 #include "model/value_type.h"
@@ -27,13 +27,11 @@ struct sorted_work {
 static void append_key(struct buf *out, const struct range_entry *entry, bool with_value,
                        uint64_t now_ms)
 {
-    char tag[ENTITY_TAG_BYTES];
-    entity_tag_format(entry->stamp, 0, tag);
     json_append_bytes(out, "key", entry->key);
-    json_append_raw(out, ",\"etag\":");
-    json_append_string(out, slice_of_text(tag));
-    buf_append_format(out, ",\"type\":\"%s\",\"size\":%" PRIu64, value_type_name(entry->type),
-                      entry->value_bytes);
+    key_members_append_etag(out, entry->stamp);
+    key_members_append_type(out, entry->type);
+    json_append_raw(out, ",\"size\":");
+    json_append_integer(out, (int64_t)entry->value_bytes);
     lifetime_append_member(out, entry->expiry_ms);
     if (entry->expiry_ms != 0)
         buf_append_format(out, ",\"ttl_ms\":%" PRIu64,

@@ -1,8 +1,8 @@
 // POST /v1/txn checks conditions and then reads and writes keys, as one transaction.
 #include "core/executor/conditional.h"
 #include "core/space/outcome.h"
+#include "front/http/keys/key_members.h"
 #include "front/http/keys/txn_body.h"
-#include "front/http/server/entity_tag.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
 #include "front/http/server/lifetime.h"
@@ -17,18 +17,19 @@ static void append_result(struct buf *out, const struct step_result *result)
 {
     bool reads = result->kind == STEP_GET;
     const char *op = result->kind == STEP_PUT ? "put" : "delete";
-    buf_append_format(out, "{\"op\":\"%s\",", reads ? "get" : op);
+    json_append_raw(out, "{\"op\":");
+    json_append_string(out, slice_of_text(reads ? "get" : op));
+    json_append_raw(out, ",");
     json_append_bytes(out, "key", result->key);
-    buf_append_format(out, ",\"existed\":%s", result->existed ? "true" : "false");
-    if (!stamp_is_zero(result->stamp)) {
-        char tag[ENTITY_TAG_BYTES];
-        entity_tag_format(result->stamp, 0, tag);
-        json_append_raw(out, ",\"etag\":");
-        json_append_string(out, slice_of_text(tag));
-    }
+    if (result->existed)
+        json_append_raw(out, ",\"existed\":true");
+    else
+        json_append_raw(out, ",\"existed\":false");
+    if (!stamp_is_zero(result->stamp))
+        key_members_append_etag(out, result->stamp);
     lifetime_append_member(out, result->expiry_ms);
     if (reads && result->existed) {
-        buf_append_format(out, ",\"type\":\"%s\"", value_type_name(result->type));
+        key_members_append_type(out, result->type);
         if (result->type == VALUE_STRING) {
             json_append_raw(out, ",");
             json_append_bytes(out, "value", result->value);

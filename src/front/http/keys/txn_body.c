@@ -6,10 +6,6 @@
 #include "front/http/server/entity_tag.h"
 #include "json/members.h"
 
-#include <stdio.h>
-
-enum { NAME_BYTES = 16 };
-
 struct parser {
     const struct txn_limits *limits;
     struct buf *out;
@@ -20,13 +16,11 @@ struct parser {
 typedef enum err item_reader(struct parser *parser, const json_t *item,
                              struct conditional_step *step, struct errmsg *problem);
 
-// Reads the JSON field `name`. If the request has `name`_base64 instead, decodes that field into
-// the buffer `room`.
-static enum err read_bytes(const json_t *item, const char *name, struct buf *room,
-                           struct slice *out, struct errmsg *problem)
+// Reads the JSON field `name`. If the request has the field `encoded` instead, decodes its Base64
+// into the buffer `room`.
+static enum err read_bytes(const json_t *item, const char *name, const char *encoded,
+                           struct buf *room, struct slice *out, struct errmsg *problem)
 {
-    char encoded[NAME_BYTES];
-    snprintf(encoded, sizeof encoded, "%s_base64", name);
     if (!members_have(item, encoded))
         return members_string(item, name, out, problem);
     if (members_have(item, name))
@@ -57,7 +51,7 @@ static enum err read_condition(struct parser *parser, const json_t *item,
     static const char *const names[] = {"key",  "key_base64", "exists",
                                         "etag", "value",      "value_base64"};
     if (members_only(item, names, sizeof names / sizeof *names, problem) != ERR_OK ||
-        read_bytes(item, "key", &parser->key, &step->key, problem) != ERR_OK)
+        read_bytes(item, "key", "key_base64", &parser->key, &step->key, problem) != ERR_OK)
         return ERR_INVALID;
     if (json_object_size(item) != 2)
         return errmsg_set(problem, ERR_INVALID,
@@ -73,7 +67,7 @@ static enum err read_condition(struct parser *parser, const json_t *item,
         return error;
     }
     step->kind = STEP_IF_VALUE;
-    return read_bytes(item, "value", &parser->value, &step->value, problem);
+    return read_bytes(item, "value", "value_base64", &parser->value, &step->value, problem);
 }
 
 static enum err read_operation(struct parser *parser, const json_t *item,
@@ -92,7 +86,7 @@ static enum err read_operation(struct parser *parser, const json_t *item,
         return errmsg_set(problem, ERR_INVALID, "\"op\" must be \"get\", \"put\" or \"delete\"");
     size_t count = step->kind == STEP_PUT ? sizeof names / sizeof *names : NAMES_WITHOUT_VALUE;
     if (members_only(item, names, count, problem) != ERR_OK ||
-        read_bytes(item, "key", &parser->key, &step->key, problem) != ERR_OK)
+        read_bytes(item, "key", "key_base64", &parser->key, &step->key, problem) != ERR_OK)
         return ERR_INVALID;
     if (step->kind != STEP_PUT)
         return ERR_OK;
@@ -101,7 +95,7 @@ static enum err read_operation(struct parser *parser, const json_t *item,
         members_integer(item, "ttl", 1, REQUEST_TTL_S_MAX, &ttl_s, problem) != ERR_OK)
         return ERR_INVALID;
     step->ttl_ms = (uint64_t)ttl_s * 1000;
-    return read_bytes(item, "value", &parser->value, &step->value, problem);
+    return read_bytes(item, "value", "value_base64", &parser->value, &step->value, problem);
 }
 
 static enum err check_step(const struct txn_limits *limits, const struct conditional_step *step,
@@ -130,7 +124,8 @@ static enum err encode_list(struct parser *parser, const json_t *body, const cha
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *item = json_array_get(list, i);
         struct conditional_step step = {0};
-        struct errmsg reason = {0};
+        struct errmsg reason;
+        reason.text[0] = '\0';
         if (!json_is_object(item))
             return errmsg_set(problem, ERR_INVALID, "%s[%zu] must be an object", name, i);
         enum err error = read_item(parser, item, &step, &reason);

@@ -1,6 +1,8 @@
 #include "front/http/server/fields.h"
 
 #include "base/transcode.h"
+#include "json/document.h"
+#include "json/strings.h"
 
 // The parser recurses once for each level, and takes memory and time for each value, so both are
 // bounded before it starts. What is inside strings does not count; a body that is malformed is
@@ -11,6 +13,8 @@ static enum err check_shape(struct slice body, struct errmsg *problem)
     size_t values = 0;
     bool in_string = false;
     for (size_t i = 0; i < body.length; i++) {
+        if (in_string && (i = json_find_escape(body, i)) == body.length)
+            break;
         uint8_t byte = body.bytes[i];
         if (in_string) {
             if (byte == '\\')
@@ -41,8 +45,7 @@ static enum err parse(struct slice body, json_t **out, struct errmsg *problem)
     if (check_shape(body, problem) != ERR_OK)
         return ERR_INVALID;
     json_error_t error;
-    json_t *object = json_loadb((const char *)body.bytes, body.length,
-                                JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+    json_t *object = document_parse(body, DOCUMENT_REJECTS_DUPLICATES, &error);
     if (object == NULL)
         return errmsg_set(problem, ERR_INVALID,
                           "the body is not valid JSON: %s (line %d, column %d)", error.text,

@@ -5,15 +5,6 @@
 #ifndef BRUSIO_FRONT_HTTP_SERVER_JSON_TEXT_H
 #define BRUSIO_FRONT_HTTP_SERVER_JSON_TEXT_H
 
-#include "base/buf.h"
-
-// Appends `text` (UTF-8, NUL characters welcome) as a quoted string.
-void json_append_string(struct buf *out, struct slice text);
-
-// Appends a literal piece of JSON.
-#define json_append_raw(out, literal) buf_append((out), "" literal, sizeof(literal) - 1)
-
-// Appends `"<name>":"<text>"`, or, when `text` is not UTF-8, `"<name>_base64":"<base64>"`.
-void json_append_bytes(struct buf *out, const char *name, struct slice text);
+#include "json/strings.h"
 
 #endif
