@@ -96,14 +96,22 @@ struct resp_item resp_next(struct slice *in)
                                                       : (struct resp_item){.type = RESP_NULL};
 }
 
+static void append_length_line(struct buf *out, uint8_t type, size_t length)
+{
+    char digits[INTEGER_TEXT_BYTES_MAX];
+    buf_append_u8(out, type);
+    buf_append(out, digits, integer_write((int64_t)length, digits));
+    buf_append(out, "\r\n", LINE_END_BYTES);
+}
+
 void resp_append_array(struct buf *out, size_t count)
 {
-    buf_append_format(out, "*%zu\r\n", count);
+    append_length_line(out, '*', count);
 }
 
 void resp_append_string(struct buf *out, struct slice text)
 {
-    buf_append_format(out, "$%zu\r\n", text.length);
+    append_length_line(out, '$', text.length);
     buf_append_slice(out, text);
     buf_append(out, "\r\n", LINE_END_BYTES);
 }

@@ -94,9 +94,14 @@ class Usage(test_redis.RedisTest):
             self.assertCountEqual(groups, ["shop:orders/", "shop:[a]:", "shop:a:"])
         self.expect_error(reader.ask("GET", "/v1/usage/default?prefix=session:"), 403)
 
-    def test_a_page_asks_for_a_pause(self) -> None:
-        page = self.expect(self.cluster.client(1).ask("GET", "/v1/usage/default"), 200).json()
-        self.assertIn(page["pause_ms"], range(1, 1001))
+    def test_a_page_asks_for_a_pause_only_beside_other_clients(self) -> None:
+        client = self.cluster.client(1)
+
+        def pause_ms() -> int:
+            return int(self.expect(client.ask("GET", "/v1/usage/default"), 200).json()["pause_ms"])
+        cluster.wait_for("a page without a pause", lambda: pause_ms() == 0)
+        self.expect(client.get("absent"), 404)
+        self.assertIn(pause_ms(), range(1, 1001))
 
     def test_bad_requests(self) -> None:
         for path, status in (("absent", 404), ("default?cursor=-1", 400), ("default?cursor=x", 400),

@@ -14,6 +14,7 @@ struct redis_call {
     enum survey_topic survey; // runs instead of `commands`, unless it is SURVEY_NONE
     bool is_unrecorded;       // the statistics omit the call, and the slow log its reads
     struct buf commands;      // RESP arrays or inline commands
+    uint64_t work_us;         // grows by the time that this node spends on the commands
     size_t count;             // of the commands; set when the call starts
     // One reply for each command. There are fewer if the buffer has overflowed, or if the server
     // has disconnected its clients.

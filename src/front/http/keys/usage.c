@@ -2,7 +2,7 @@
 //
 // A request runs one SCAN, and then asks for each key's type, size and TTL. These are ordinary
 // commands of a Redis client, so they respect the token's scope and take turns with other clients.
-// The node keeps nothing between requests: the caller adds up the pages, and pauses after each.
+// The node keeps no results between requests: the caller adds up the pages, and pauses after each.
 #include "base/check.h"
 #include "base/integer.h"
 #include "front/http/server/handlers.h"
@@ -18,8 +18,8 @@
 
 enum { USAGE_LARGEST_MAX = 20, USAGE_NUMBER_BYTES = 24, PTTL_WITHOUT_EXPIRY = -1 };
 
-// The pause leaves three quarters of the node's time to other clients. The limit is for a request
-// that has waited for a failover.
+// The pause leaves three quarters of the node's time to other clients. The limit is for a page that
+// a stall of the node has prolonged.
 enum { USAGE_PAUSE_FACTOR = 3, USAGE_PAUSE_MS_MAX = 1000 };
 
 struct measured_key {
@@ -32,7 +32,6 @@ struct measured_key {
 
 struct usage_work {
     struct redis_call call;
-    uint64_t start_us;
     struct buf scan_reply;
     int64_t cursor;            // that SCAN has returned
     struct measured_key *keys; // owned
@@ -87,9 +86,22 @@ static void append_largest(struct buf *out, const struct measured_key *key)
                       value_type_name(key->type), key->bytes, key->has_ttl ? "true" : "false");
 }
 
-static uint64_t usage_pause_ms(uint64_t elapsed_us)
+// The statistics omit the commands of this file.
+static uint64_t count_client_operations(const struct host *host)
 {
-    uint64_t pause_ms = (USAGE_PAUSE_FACTOR * elapsed_us + 999) / 1000;
+    const struct operation_stats *operations = host_request_stats(host)->operations;
+    return operations[CLASS_READ].succeeded + operations[CLASS_READ].failed +
+           operations[CLASS_WRITE].succeeded + operations[CLASS_WRITE].failed;
+}
+
+// There is no pause if no client has read or written since the previous page.
+static uint64_t usage_pause_ms(struct front *front, uint64_t work_us)
+{
+    uint64_t operations = count_client_operations(front->host);
+    if (operations == front->operations_at_usage_page)
+        return 0;
+    front->operations_at_usage_page = operations;
+    uint64_t pause_ms = USAGE_PAUSE_FACTOR * work_us / 1000 + 1;
     return pause_ms < USAGE_PAUSE_MS_MAX ? pause_ms : USAGE_PAUSE_MS_MAX;
 }
 
@@ -112,7 +124,7 @@ static void send_usage(struct exchange *exchange, struct usage_work *work)
         append_largest(out, &work->keys[i]);
     }
     buf_append_format(out, "],\"pause_ms\":%" PRIu64,
-                      usage_pause_ms(front_now_us(exchange->front) - work->start_us));
+                      usage_pause_ms(exchange->front, work->call.work_us));
     // The low bits of a SCAN cursor are the next slot.
     buf_append_format(out, ",\"slots\":%d,\"slots_done\":%" PRId64 ",\"cursor\":", SLOTS,
                       work->cursor == 0 ? SLOTS : work->cursor % SLOTS);
@@ -290,7 +302,6 @@ void handle_usage(struct exchange *exchange)
         return;
     struct usage_work *work = memory_zeroed(1, sizeof *work);
     redis_exchange_init(&work->call, exchange, finish_scan);
-    work->start_us = front_now_us(exchange->front);
     work->call.database = database;
     work->call.is_unrecorded = true;
     buf_init(&work->scan_reply, work->call.replies.max);

@@ -111,7 +111,8 @@ struct front {
     bool has_default_pops;
     enum pop_mode default_pops; // of new strong keyspaces
     struct event_log event_log;
-    struct time_series time_series; // metrics_history.h
+    struct time_series time_series;    // metrics_history.h
+    uint64_t operations_at_usage_page; // of all clients, when /v1/usage last responded
     size_t value_bytes_max;
     size_t held_bytes;
     size_t held_bytes_max;

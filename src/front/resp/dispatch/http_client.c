@@ -110,6 +110,7 @@ enum err http_client_open(struct resp *resp, struct redis_call *call, struct err
     client->access = call->access;
     client->database = call->database;
     client->is_unrecorded = call->is_unrecorded;
+    client->work_us = &call->work_us;
     if (is_survey)
         node_survey_begin(client, call->survey);
     client_schedule(client);
