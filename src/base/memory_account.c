@@ -32,6 +32,7 @@ static const struct share_rule rules[SHARE_COUNT] = {
     [SHARE_SNAPSHOT] = {1, 8, RECORD_BYTES, 256 * MIB},
     [SHARE_HISTORY] = {1, 32, MIB, 64 * MIB},
     [SHARE_MESSAGES] = {1, 8, RECORD_BYTES, 64 * MIB},
+    [SHARE_INDEX] = {1, 8, MIB, 512 * MIB},
 };
 
 const char *const memory_use_names[USE_COUNT] = {
@@ -39,7 +40,7 @@ const char *const memory_use_names[USE_COUNT] = {
     [USE_PUSHES] = "pushes",   [USE_CONNECTIONS] = "connections",
     [USE_HTTP] = "http",       [USE_WAITING] = "waiting",
     [USE_READS] = "reads",     [USE_REPLICATION] = "replication",
-    [USE_BACKUPS] = "backups",
+    [USE_BACKUPS] = "backups", [USE_INDEX] = "index",
 };
 
 size_t memory_share_of(uint64_t account_bytes, enum memory_share share)

@@ -42,6 +42,7 @@ enum memory_share {
     SHARE_SNAPSHOT, // the overwritten records that a backup or the suspended reads still need
     SHARE_HISTORY,  // each of: the journal, deferred batches, recent commits and keyspace events
     SHARE_MESSAGES, // each of: recent pub/sub messages, and the keys that clients cache
+    SHARE_INDEX,    // the indexes of annotation channels
     SHARE_COUNT
 };
 
@@ -55,6 +56,7 @@ enum memory_use {
     USE_READS,
     USE_REPLICATION,
     USE_BACKUPS,
+    USE_INDEX,
     USE_COUNT
 };
 

@@ -40,6 +40,19 @@ def channels(client: cluster.Client) -> dict[str, Any]:
     return {channel["name"]: channel for channel in answer.json()["channels"]} if answer.status == 200 else {}
 
 
+def ask_index(client: cluster.Client, path: str) -> Any:
+    """Repeats a listing until the node answers it from its indexes, without a scan."""
+    def scans() -> float:
+        return float(sum(count for series, count in client.metrics().items()
+                         if series.startswith('brusio_requests_total{kind="scan"')))
+
+    def listing() -> Any:
+        before = scans()
+        answer = ask(client, "GET", path)
+        return answer if scans() == before else None
+    return cluster.wait_for(f"an index answers {path}", listing)
+
+
 def secret_of(link: str) -> str:
     return urllib.parse.parse_qs(urllib.parse.urlsplit(link).fragment)["invite"][0]
 

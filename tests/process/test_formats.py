@@ -155,7 +155,7 @@ class OldDirectories(ArchiveTest):
             self.assertEqual(client.get("entry", keyspace="ledger").body, b"1")
             self.assertEqual(client.get("shopping", keyspace="notes").body, b"bread")
             self.expect(client.get("gone", keyspace="notes"), 404, "a deleted note:")
-            notes = client.ask("GET", "/v1/annotations?channel=linux").json()
+            notes = people.ask_index(client, "/v1/annotations?channel=linux")
             self.assertEqual([note["text"] for note in notes["annotations"]], ["start here"])
             link = urllib.parse.quote(notes["annotations"][0]["link"]["original"], safe="")
             found = client.ask("GET", f"/v1/annotations?link={link}").json()
@@ -429,7 +429,8 @@ class SeventhRelease(ArchiveTest):
 
     def test_the_setting_pops_outlasts_the_new_default(self) -> None:
         self.open_archive("75289f6e.tar.xz", "commit", "--guest-listen", "off", "--pops", "once")
-        cluster.wait_for("the newest cluster version", lambda: self.nodes.client(1).metrics()["brusio_cluster_version"] > 18)
+        cluster.wait_for("the newest cluster version",
+                         lambda: self.nodes.client(1).metrics()["brusio_cluster_version"] > 18)
         self.await_pops(1, default="once", db3="once")
 
     def test_the_directories_open_whole_and_a_device_uploads_its_booking(self) -> None:

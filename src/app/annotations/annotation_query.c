@@ -258,6 +258,13 @@ bool annotation_query_is_filter(const struct annotation_query *query)
     return query->given < 1u << SETTING_SORT;
 }
 
+bool annotation_query_is_indexed(const struct annotation_query *query)
+{
+    const unsigned scanned = 1u << SETTING_LINK | 1u << SETTING_AUTHOR | 1u << SETTING_ANSWERED |
+                             1u << SETTING_SINCE | 1u << SETTING_NEEDLE | 1u << SETTING_CONFLICTS;
+    return (query->given & scanned) == 0 && (!query->ascending || query->now_ms == 0);
+}
+
 // --- muted authors
 
 static int compare_authors(const void *a, const void *b)
@@ -362,21 +369,47 @@ bool annotation_query_matches(const struct annotation_query *query,
 
 // --- order
 
+struct annotation_sort_fields annotation_sort_fields_of(const struct annotation *annotation)
+{
+    return (struct annotation_sort_fields){
+        .created_ms = annotation->created_ms,
+        .modified_ms = annotation->modified_ms,
+        .id = annotation->id,
+        .rank = (uint8_t)(annotation->has_rating ? annotation->rating + 1 : 0)};
+}
+
+uint64_t annotation_sort_time_ms(const struct annotation_sort_fields *fields,
+                                 enum annotation_sort sort)
+{
+    return sort == ANNOTATION_SORT_CREATED ? fields->created_ms : fields->modified_ms;
+}
+
+uint64_t annotation_query_future_ms(const struct annotation_query *query)
+{
+    return query->now_ms > 0 ? query->now_ms + CLOCK_SKEW_MS_MAX + 1 : UINT64_MAX;
+}
+
+struct annotation_place annotation_query_place_of(const struct annotation_query *query,
+                                                  const struct annotation_sort_fields *fields,
+                                                  struct slice channel)
+{
+    struct annotation_place place = {.id = fields->id,
+                                     .time_ms = annotation_sort_time_ms(fields, query->sort),
+                                     .channel_length = (uint8_t)channel.length};
+    if (place.time_ms >= annotation_query_future_ms(query))
+        place.time_ms = 0;
+    CHECK(channel.length <= sizeof place.channel);
+    memcpy(place.channel, channel.bytes, channel.length);
+    if (query->sort == ANNOTATION_SORT_RATING)
+        place.rank = fields->rank;
+    return place;
+}
+
 struct annotation_place annotation_query_place(const struct annotation_query *query,
                                                const struct annotation *annotation)
 {
-    struct annotation_place place = {.id = annotation->id,
-                                     .time_ms = query->sort == ANNOTATION_SORT_CREATED
-                                                    ? annotation->created_ms
-                                                    : annotation->modified_ms,
-                                     .channel_length = (uint8_t)annotation->channel.length};
-    if (query->now_ms > 0 && place.time_ms > query->now_ms + CLOCK_SKEW_MS_MAX)
-        place.time_ms = 0;
-    CHECK(annotation->channel.length <= sizeof place.channel);
-    memcpy(place.channel, annotation->channel.bytes, annotation->channel.length);
-    if (query->sort == ANNOTATION_SORT_RATING && annotation->has_rating)
-        place.rank = (uint8_t)(annotation->rating + 1);
-    return place;
+    struct annotation_sort_fields fields = annotation_sort_fields_of(annotation);
+    return annotation_query_place_of(query, &fields, annotation->channel);
 }
 
 bool annotation_query_goes_on(const struct annotation_query *query)

@@ -43,6 +43,18 @@ enum annotation_sort {
     ANNOTATION_SORT_COUNT
 };
 
+// The fields of an annotation that decide its order within a channel.
+struct annotation_sort_fields {
+    uint64_t created_ms;
+    uint64_t modified_ms;
+    struct annotation_id id;
+    uint8_t rank; // one more than the rating, or 0 without one
+};
+
+struct annotation_sort_fields annotation_sort_fields_of(const struct annotation *annotation);
+uint64_t annotation_sort_time_ms(const struct annotation_sort_fields *fields,
+                                 enum annotation_sort sort);
+
 // Where an annotation stands among the others.
 struct annotation_place {
     uint8_t rank;     // under `rating`: one more than the rating, 0 without one; else 0
@@ -95,6 +107,9 @@ WARN_UNUSED enum err annotation_query_check(const struct annotation_query *query
 // Whether it names neither an order nor a page: as those may who are told of news.
 bool annotation_query_is_filter(const struct annotation_query *query);
 
+// Returns whether an index can answer the query, which may then filter only by channel and tag.
+bool annotation_query_is_indexed(const struct annotation_query *query);
+
 // Leaves the annotations of an author out, unless the query shows the muted. Past
 // ANNOTATION_MUTES_MAX nothing is added.
 void annotation_query_mute(struct annotation_query *query,
@@ -117,7 +132,13 @@ bool annotation_query_matches(const struct annotation_query *query,
 // Where it stands. The place before which a page begins is `query->after`, if there was a cursor.
 struct annotation_place annotation_query_place(const struct annotation_query *query,
                                                const struct annotation *annotation);
+struct annotation_place annotation_query_place_of(const struct annotation_query *query,
+                                                  const struct annotation_sort_fields *fields,
+                                                  struct slice channel);
 bool annotation_query_goes_on(const struct annotation_query *query);
+
+// Returns the earliest time that is sorted as the oldest because it is too far in the future.
+uint64_t annotation_query_future_ms(const struct annotation_query *query);
 
 // Less than, equal to or greater than 0: `a` comes before `b`, is it, or comes behind.
 int annotation_query_compare(const struct annotation_query *query, const struct annotation_place *a,

@@ -87,6 +87,19 @@ bool annotation_has_tag(const struct annotation *annotation, struct slice tag)
     return has_mapped_tag(annotation, key.text, uc_tolower);
 }
 
+void annotation_distinct_tags(const struct annotation *annotation, struct annotation_tags *out)
+{
+    out->count = 0;
+    for (unsigned i = 0; i < annotation->tag_count; i++) {
+        unsigned first = 0;
+        out->keys[out->count] = annotation_tag_key_of(annotation->tags[i]);
+        out->spellings[out->count] = annotation->tags[i];
+        while (strcmp(out->keys[first].text, out->keys[out->count].text) != 0)
+            first++;
+        out->count += first == out->count;
+    }
+}
+
 void annotation_search_parse(struct slice text, struct annotation_search *out)
 {
     CHECK(text.length <= ANNOTATION_SEARCH_BYTES_MAX);

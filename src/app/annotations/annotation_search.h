@@ -38,4 +38,13 @@ struct annotation_tag_key {
 struct annotation_tag_key annotation_tag_key_of(struct slice tag);
 bool annotation_has_tag(const struct annotation *annotation, struct slice tag);
 
+// The tags of an annotation, each in the first spelling that the annotation uses.
+struct annotation_tags {
+    unsigned count;
+    struct annotation_tag_key keys[ANNOTATION_TAGS_MAX];
+    struct slice spellings[ANNOTATION_TAGS_MAX]; // borrowed from the annotation
+};
+
+void annotation_distinct_tags(const struct annotation *annotation, struct annotation_tags *out);
+
 #endif

@@ -63,7 +63,8 @@ static void insert(struct annotation_selection *selection, const struct annotati
     struct selected **slot = &selection->items[at];
     item->place = *place;
     item->length = versions.length;
-    memcpy(item->versions, versions.bytes, versions.length);
+    if (versions.length > 0)
+        memcpy(item->versions, versions.bytes, versions.length);
     memmove(slot + 1, slot, (selection->count - at) * sizeof *slot);
     *slot = item;
     selection->count++;
@@ -77,6 +78,24 @@ static void drop_last(struct annotation_selection *selection)
     selection->bound = last->place;
     selection->dropped = true;
     free(last);
+}
+
+static void take(struct annotation_selection *selection, const struct annotation_place *place,
+                 struct slice versions)
+{
+    if (!is_wanted(selection, place))
+        return;
+    insert(selection, place, versions);
+    while (selection->count > selection->query->limit ||
+           (selection->count > 1 && selection->bytes > ANNOTATION_SELECTION_BYTES_MAX))
+        drop_last(selection);
+}
+
+uint64_t annotation_selection_checksum_of(const struct annotation_entry *entry)
+{
+    const struct annotation_id *id = &entry->annotation.id;
+    struct cursor number = cursor_of(slice_of(id->number, sizeof id->number));
+    return cursor_u64_be(&number) * (2 * (entry->stamp.counter + entry->stamp.id) + 1);
 }
 
 void annotation_selection_offer(struct annotation_selection *selection, struct slice channel,
@@ -96,13 +115,53 @@ void annotation_selection_offer(struct annotation_selection *selection, struct s
         return;
     }
     selection->total++;
+    selection->checksum += annotation_selection_checksum_of(&entry);
     struct annotation_place place = annotation_query_place(selection->query, &entry.annotation);
-    if (!is_wanted(selection, &place))
-        return;
-    insert(selection, &place, scanned->versions);
-    while (selection->count > selection->query->limit ||
-           (selection->count > 1 && selection->bytes > ANNOTATION_SELECTION_BYTES_MAX))
-        drop_last(selection);
+    take(selection, &place, scanned->versions);
+}
+
+bool annotation_selection_offer_place(struct annotation_selection *selection,
+                                      const struct annotation_place *place)
+{
+    take(selection, place, slice_of(NULL, 0));
+    return !selection->dropped ||
+           annotation_query_compare(selection->query, place, &selection->bound) < 0;
+}
+
+static enum err load_item(struct selected **slot, annotation_versions_read *reader, void *context,
+                          struct buf *versions)
+{
+    const struct annotation_place *place = &(*slot)->place;
+    struct slice channel = slice_of(place->channel, place->channel_length);
+    struct scan_entry scanned = {.key = slice_of(&place->id, sizeof place->id)};
+    struct annotation_entry entry;
+    buf_clear(versions);
+    enum err error = reader(context, channel, scanned.key, versions);
+    scanned.versions = buf_slice(versions);
+    if (error == ERR_OK)
+        error = annotation_entry_of_scan(channel, &scanned, &entry);
+    if (error != ERR_OK)
+        return error;
+    *slot = memory_resize(*slot, sizeof **slot + versions->length);
+    (*slot)->length = versions->length;
+    memcpy((*slot)->versions, versions->bytes, versions->length);
+    return ERR_OK;
+}
+
+enum err annotation_selection_load(struct annotation_selection *selection,
+                                   annotation_versions_read *reader, void *context)
+{
+    struct buf versions;
+    enum err error = ERR_OK;
+    buf_init(&versions, ANNOTATION_VERSIONS_BYTES_MAX);
+    for (size_t i = 0; i < selection->count && error == ERR_OK; i++) {
+        error = load_item(&selection->items[i], reader, context, &versions);
+        selection->bytes += selection->items[i]->length;
+        while (selection->count > 1 && selection->bytes > ANNOTATION_SELECTION_BYTES_MAX)
+            drop_last(selection);
+    }
+    buf_release(&versions);
+    return error;
 }
 
 static json_t *item_to_json(const struct selected *item)

@@ -15,6 +15,8 @@
 #include "app/annotations/annotation_query.h"
 
 #define ANNOTATION_SELECTION_BYTES_MAX (4u << 20)
+// More than all versions of one note need in a scan.
+#define ANNOTATION_VERSIONS_BYTES_MAX (256u << 20)
 
 struct annotation_selection {
     const struct annotation_query *query; // borrowed
@@ -24,6 +26,7 @@ struct annotation_selection {
     bool dropped; // something had to go: there are more pages
     struct annotation_place bound;
     uint64_t total;      // all that match, on whichever page
+    uint64_t checksum;   // the sum of annotation_selection_checksum_of over those
     uint64_t muted;      // that match but for their muted authors
     json_t *made;        // owned; of the first ones, or NULL
     uint64_t unreadable; // what is stored as annotations and is none; of lists that name no link
@@ -36,6 +39,24 @@ void annotation_selection_release(struct annotation_selection *selection);
 // One key of a scan of a channel; copied if it is taken.
 void annotation_selection_offer(struct annotation_selection *selection, struct slice channel,
                                 const struct scan_entry *scanned);
+
+// Returns an annotation's term of a listing's checksum. Clients compute the same term from the id
+// and the version, to find out whether their copy of the other pages is still current.
+uint64_t annotation_selection_checksum_of(const struct annotation_entry *entry);
+
+// Offers a matching annotation without its contents, and does not count it. Returns false if the
+// page is full, and no annotation at or after this place can be on it.
+bool annotation_selection_offer_place(struct annotation_selection *selection,
+                                      const struct annotation_place *place);
+
+// Appends a note's versions, as a scan has them.
+typedef enum err annotation_versions_read(void *context, struct slice channel, struct slice key,
+                                          struct buf *versions);
+
+// Reads the contents of the page after only places were offered. Returns an error if a note cannot
+// be read, and the selection can then only be released.
+WARN_UNUSED enum err annotation_selection_load(struct annotation_selection *selection,
+                                               annotation_versions_read *reader, void *context);
 
 // Makes JSON of at most `most` more annotations, for that may take 0.2 ms each
 // (annotation_proof.h). True when all are made. Nothing may be offered any more.

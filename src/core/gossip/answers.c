@@ -34,6 +34,12 @@ static bool gather_version(void *context, const struct space_version *version)
     return ++gathered->count < VERSIONS_LIVE_MAX;
 }
 
+enum err answers_append_versions(struct space *space, struct slice key, struct buf *out)
+{
+    return space_read(space, key, SPACE_LATEST, gather_version,
+                      &(struct gathered){.versions = out});
+}
+
 // What a read gathers: the winner, and what is in conflict with it, unless it is to begin further
 // below.
 struct reading {

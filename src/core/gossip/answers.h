@@ -14,6 +14,10 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
 void answers_scan(struct gossip *gossip, struct effects *effects, struct replica *replica,
                   uint64_t handle, const struct request *request);
 
+// Appends a key's live versions as a scan returns them. Fails as space_read does.
+WARN_UNUSED enum err answers_append_versions(struct space *space, struct slice key,
+                                             struct buf *out);
+
 // Writes or lists node-local client settings (REQUEST_KEEP, REQUEST_KEPT), which are never
 // replicated. A listing stops after a few MiB and returns a cursor at which to continue. The
 // cursor's slot is always 0.

@@ -34,6 +34,7 @@ enum {
 static void on_change(void *context, struct space *space, struct slice key)
 {
     struct gossip *gossip = context;
+    space->change_count++;
     feed_add(&gossip->feed, space->id, key);
     gossip->has_new_deletions |=
         space->setting.has_owner && control_key_kind(key) == CONTROL_DELETION;

@@ -74,6 +74,7 @@ enum err space_open(struct space *space, uint64_t id, const struct space_setting
     rng_init(&space->rng, seed);
     init_memory(space);
     space->queue.generation = hash64(slice_of(&id, sizeof id), seed);
+    space->change_count = space->queue.generation;
     enum err error = space_records_load(space);
     if (error == ERR_OK)
         error = space_labels_load(space);
@@ -99,6 +100,7 @@ void space_reset(struct space *space)
     space->origin = 0;
     space->next = 0;
     space->lost_count = 0;
+    space->change_count++;
     space->certificates = 0;
     space->covered = 0;
     space->damaged = false;

@@ -147,6 +147,9 @@ struct space {
     uint64_t utc_ms;   // what has expired by then is not read; 0: not known; the caller sets it
     bool damaged;      // the digests were not those of a recount: an audit must mend it
     bool forgetting;   // space_forget has begun and not ended
+    // Counts the calls of `on_change`, and also grows when live versions may have vanished without
+    // one. It starts at a random number, so that a reader notices that the space was opened again.
+    uint64_t change_count;
     // Told of each key of which other versions are live than before; NULL: nobody is.
     void (*on_change)(void *context, struct space *space, struct slice key);
     void *change_context;

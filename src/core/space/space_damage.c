@@ -52,6 +52,7 @@ void space_damage_note(struct space *space, struct effects *effects, struct slic
     struct buf keys = copy_list(space);
     bool is_confined = key.length > 0 && (!space->damaged || keys.length > 0);
     space->damaged = true;
+    space->change_count++;
     if (!key_list_has(buf_slice(&keys), key))
         buf_append_counted(&keys, key);
     if (is_confined && !keys.overflown)

@@ -54,9 +54,13 @@ enum {
     CONNECTIONS_LEAST = 16,
 };
 
+// Background work advances also while requests keep the server busy.
+enum { STEPS_PER_BACKGROUND_STEP = 16 };
+
 struct http_server {
     struct repair *repair;
     uint64_t recheck_us; // when the personal tokens of open streams are checked next
+    unsigned steps_since_background;
     struct front front;
     struct MHD_Daemon *daemon;
     int fd; // of an epoll: readable when the library or the worker has something to do
@@ -422,6 +426,9 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     if (error != ERR_OK)
         goto done;
     metrics_history_begin(&server->front);
+    server->front.task = config->routes != NULL ? config->routes->task : NULL;
+    if (server->front.task != NULL)
+        server->front.task_state = server->front.task->begin(&server->front);
     *out = server;
     return ERR_OK;
 done:
@@ -468,6 +475,25 @@ static bool report_is_due(const struct front *front)
     return front->report != NULL && front->reporter->is_due(front->report);
 }
 
+static bool task_is_due(const struct front *front)
+{
+    return front->task != NULL && front->task->is_due(front->task_state);
+}
+
+// Runs a step of a request, or else of the background work.
+static void run_steps(struct http_server *server)
+{
+    struct front *front = &server->front;
+    bool has_requests = !list_empty(&front->turns);
+    exchange_run_turn(front);
+    if (has_requests && ++server->steps_since_background < STEPS_PER_BACKGROUND_STEP)
+        return;
+    server->steps_since_background = 0;
+    if (task_is_due(front))
+        front->task->run(front->task_state);
+    exchange_run_background_turn(front);
+}
+
 // Personal tokens are revoked in the registry, without a new cluster map.
 static void recheck_streams(struct http_server *server)
 {
@@ -502,7 +528,7 @@ void http_server_run(struct http_server *server)
     repair_run(server->repair);
     registry_run(server->front.registry);
     intake_run(&server->front);
-    exchange_run_turn(&server->front);
+    run_steps(server);
     if (cluster_publisher_is_due(&server->front))
         cluster_publisher_run(&server->front);
     if (metrics_history_is_due(&server->front))
@@ -540,7 +566,8 @@ bool http_server_wants_run(struct http_server *server)
 {
     MHD_UNSIGNED_LONG_LONG library_ms = 0;
     return server->front.resumed || registry_wants_run(server->front.registry) ||
-           !list_empty(&server->front.turns) || front_has_new_map(&server->front) ||
+           !list_empty(&server->front.turns) || !list_empty(&server->front.background) ||
+           task_is_due(&server->front) || front_has_new_map(&server->front) ||
            cluster_publisher_is_due(&server->front) || report_is_due(&server->front) ||
            stream_any_is_ready(&server->front) ||
            (MHD_get_timeout(server->daemon, &library_ms) == MHD_YES && library_ms == 0);

@@ -139,6 +139,8 @@ void fake_host_init(struct host *host)
     quota_set_init(&host->strong.execution.quotas, &host->strong.replication);
     buf_init(&host->conflicts, 1 << 20);
     memory_account_init(&host->memory, 0);
+    // An index would read the replicas, which do not have the records.
+    host->memory.shares[SHARE_INDEX] = 0;
     struct cluster_map *map = &host->map;
     cluster_map_init(map);
     map->cluster = (struct cluster_id){.high = 0xabc, .low = 0xdef};

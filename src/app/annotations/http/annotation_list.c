@@ -5,6 +5,8 @@
 #include "app/annotations/http/annotation_mutes.h"
 #include "app/annotations/http/annotation_scan.h"
 #include "app/annotations/http/author_names.h"
+#include "app/annotations/http/channel_indexes.h"
+#include "app/annotations/index_lookup.h"
 #include "base/check.h"
 #include "json/members.h"
 
@@ -19,7 +21,6 @@ struct work {
     struct annotation_query query;
     struct annotation_selection selection;
     annotation_list_show *show;
-    uint64_t checksum; // the sum of checksum_of over all matching annotations
     // what an author signed elsewhere is looked for, after the author's own notes
     bool is_by_signer;
 };
@@ -33,18 +34,6 @@ static void end_work(void *context)
     free(work);
 }
 
-// Returns an annotation's term of the listing's checksum. Clients compute the same term from the id
-// and the version, to find out whether their copy of the other pages is still current.
-static uint64_t checksum_of(const struct scan_entry *scanned)
-{
-    struct cursor key = cursor_of(scanned->key);
-    struct cursor versions = cursor_of(scanned->versions);
-    struct version_entry winner;
-    cursor_bytes(&key, ANNOTATION_AUTHOR_BYTES);
-    CHECK(version_entry_next(&versions, &winner));
-    return cursor_u64_be(&key) * (2 * (winner.stamp.counter + winner.stamp.id) + 1);
-}
-
 static bool visit(struct exchange *exchange, struct slice channel, const struct scan_entry *scanned)
 {
     struct work *work = exchange->work;
@@ -52,10 +41,7 @@ static bool visit(struct exchange *exchange, struct slice channel, const struct 
     if (work->is_by_signer && scanned->key.length >= author.length &&
         memcmp(scanned->key.bytes, author.bytes, author.length) == 0)
         return true; // it was seen
-    uint64_t total = work->selection.total;
     annotation_selection_offer(&work->selection, channel, scanned);
-    if (work->selection.total > total)
-        work->checksum += checksum_of(scanned);
     return true;
 }
 
@@ -100,6 +86,35 @@ static void finish(struct exchange *exchange)
     exchange_later(exchange, finish_page);
 }
 
+// Selects the page from the channels' indexes. Returns false if they cannot answer the query.
+static bool select_from_indexes(struct exchange *exchange)
+{
+    struct work *work = exchange->work;
+    const struct annotation_channels *channels = &work->scan.channels;
+    if (!annotation_query_is_indexed(&work->query))
+        return false;
+    for (size_t i = 0; i < channels->count; i++) {
+        const struct annotation_index *index =
+            channel_indexes_find(exchange, slice_of_text(channels->items[i].name), &work->query);
+        if (index == NULL)
+            return false;
+        index_lookup_page(index, &work->selection);
+    }
+    return channel_indexes_load(exchange, &work->selection);
+}
+
+static void select_page(struct exchange *exchange)
+{
+    struct work *work = exchange->work;
+    if (select_from_indexes(exchange)) {
+        exchange_later(exchange, finish_page);
+        return;
+    }
+    annotation_selection_release(&work->selection);
+    annotation_selection_init(&work->selection, &work->query);
+    annotation_scan_again(exchange, work->scan.label);
+}
+
 static void begin_scan(struct exchange *exchange)
 {
     struct work *work = exchange->work;
@@ -113,12 +128,14 @@ static void begin_scan(struct exchange *exchange)
         work->scan.label = link_key_head(&work->query.keys.items[0]);
     work->scan.visit = visit;
     work->scan.end = finish;
+    work->scan.runs_in_background = true;
     // Keys begin with their author.
     if (author.length > 0 && !work->query.has_key) {
         work->scan.prefix_length = author.length;
         memcpy(work->scan.prefix, author.bytes, author.length);
     }
-    annotation_scan_begin(exchange, family, channel);
+    annotation_scan_prepare(exchange, family, channel);
+    exchange_later(exchange, select_page);
 }
 
 static void respond_mutes(struct exchange *exchange, const struct reply *reply)
@@ -169,7 +186,7 @@ static void show_json(struct exchange *exchange, json_t *page)
     const struct work *work = exchange->work;
     json_t *json = exchange_success();
     CHECK(json_object_update(json, page) == 0);
-    members_put(json, "checksum", json_sprintf("%016" PRIx64, work->checksum));
+    members_put(json, "checksum", json_sprintf("%016" PRIx64, work->selection.checksum));
     json_decref(page);
     exchange_answer(exchange, 200, json);
 }

@@ -6,6 +6,7 @@
 #include "app/annotations/http/annotation_report.h"
 #include "app/annotations/http/annotation_target.h"
 #include "app/annotations/http/author_names.h"
+#include "app/annotations/http/channel_indexes.h"
 
 static const struct route routes[] = {
     {.path = "/v1/channels",
@@ -207,4 +208,5 @@ static const struct route routes[] = {
 const struct routes annotation_routes = {.items = routes,
                                          .count = sizeof routes / sizeof *routes,
                                          .reporter = &annotation_reporter,
+                                         .task = &channel_indexes_task,
                                          .read_name = author_names_read_record};

@@ -25,6 +25,15 @@ static void go_on_at(struct annotation_scan *scan, const struct list_cursor *cur
         memcpy(scan->cursor_key, cursor->key.bytes, cursor->key.length);
 }
 
+static void schedule_step(struct exchange *exchange)
+{
+    const struct annotation_scan *scan = exchange->work;
+    if (scan->runs_in_background && scan->label == 0)
+        exchange_in_background(exchange, step);
+    else
+        exchange_later(exchange, step);
+}
+
 static void next_channel(struct annotation_scan *scan)
 {
     scan->at++;
@@ -56,7 +65,7 @@ static void respond(struct exchange *exchange, const struct reply *reply)
         next_channel(scan);
     else
         go_on_at(scan, &reply->cursor);
-    exchange_later(exchange, step);
+    schedule_step(exchange);
 }
 
 static void step(struct exchange *exchange)
@@ -83,7 +92,7 @@ static int compare_channels(const void *a, const void *b)
                   ((const struct annotation_channel *)b)->name);
 }
 
-void annotation_scan_begin(struct exchange *exchange, uint32_t family, struct slice channel)
+void annotation_scan_prepare(struct exchange *exchange, uint32_t family, struct slice channel)
 {
     struct annotation_scan *scan = exchange->work;
     scan->family = family;
@@ -98,7 +107,12 @@ void annotation_scan_begin(struct exchange *exchange, uint32_t family, struct sl
         snprintf(scan->channels.items[0].name, sizeof scan->channels.items[0].name, "%.*s",
                  (int)channel.length, (const char *)channel.bytes);
     }
-    exchange_later(exchange, step);
+}
+
+void annotation_scan_begin(struct exchange *exchange, uint32_t family, struct slice channel)
+{
+    annotation_scan_prepare(exchange, family, channel);
+    schedule_step(exchange);
 }
 
 void annotation_scan_seek(struct annotation_scan *scan, struct slice channel, struct slice key)
@@ -115,7 +129,7 @@ void annotation_scan_again(struct exchange *exchange, uint64_t label)
     scan->label = label;
     scan->at = 0;
     scan->cursor = (struct list_cursor){0};
-    exchange_later(exchange, step);
+    schedule_step(exchange);
 }
 
 void annotation_scan_release(struct annotation_scan *scan)

@@ -30,11 +30,16 @@ struct annotation_scan {
     bool over;
     bool with_hidden;     // also visits the notes that moderators have hidden
     bool with_operations; // asks for the keys' operations, too
+    // A walk without a label lets other requests go first (exchange_in_background). Set this only
+    // if the visitor gathers little.
+    bool runs_in_background;
 };
 
 // Begins at the channel that is named, or (no bytes) goes through all, in an exchange whose work
 // is `scan`, with prefix, cursor (of the first channel), visit and end set.
 void annotation_scan_begin(struct exchange *exchange, uint32_t family, struct slice channel);
+// Like annotation_scan_begin, but only chooses the channels. annotation_scan_again starts the walk.
+void annotation_scan_prepare(struct exchange *exchange, uint32_t family, struct slice channel);
 // Call right after annotation_scan_begin to resume after `key` in `channel`. Channels are visited
 // in the order of their names.
 void annotation_scan_seek(struct annotation_scan *scan, struct slice channel, struct slice key);

@@ -1,6 +1,6 @@
 // GET /v1/annotations/scan: lists annotations in storage order.
 //
-// A page of the sorted listing has to examine every annotation, so paging through all of them takes
+// A page of a sorted search has to examine every annotation, so paging through all results takes
 // quadratic time. A page of this listing resumes at the key where the previous page stopped.
 #include "app/annotations/annotation_entry.h"
 #include "app/annotations/http/annotation_handlers.h"
@@ -95,6 +95,7 @@ static void respond_unsorted_mutes(struct exchange *exchange, const struct reply
     annotation_mutes_take(&work->query, reply);
     work->scan.visit = unsorted_visit;
     work->scan.end = unsorted_finish;
+    work->scan.runs_in_background = true;
     annotation_scan_begin(exchange, family, channel);
     if (work->cursor_length > 0)
         annotation_scan_seek(&work->scan,

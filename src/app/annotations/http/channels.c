@@ -7,6 +7,8 @@
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_scan.h"
 #include "app/annotations/http/author_names.h"
+#include "app/annotations/http/channel_indexes.h"
+#include "app/annotations/index_lookup.h"
 #include "base/check.h"
 #include "base/percent.h"
 #include "core/gossip/control.h"
@@ -143,6 +145,33 @@ static void finish(struct exchange *exchange)
     exchange_later(exchange, answer);
 }
 
+// Returns false if a channel has no index.
+static bool tally_from_indexes(struct exchange *exchange)
+{
+    struct listing *listing = exchange->work;
+    const struct annotation_channels *channels = &listing->scan.channels;
+    const struct annotation_query without_mutes = {.shows_muted = true};
+    for (size_t i = 0; i < channels->count; i++) {
+        const struct annotation_index *index =
+            channel_indexes_find(exchange, slice_of_text(channels->items[i].name), &without_mutes);
+        if (index == NULL)
+            return false;
+        listing->tallies[i] = index_lookup_tally(index);
+    }
+    return true;
+}
+
+static void tally_channels(struct exchange *exchange)
+{
+    struct listing *listing = exchange->work;
+    if (tally_from_indexes(exchange)) {
+        answer(exchange);
+        return;
+    }
+    memset(listing->tallies, 0, listing->scan.channels.count * sizeof *listing->tallies);
+    annotation_scan_again(exchange, 0);
+}
+
 static void begin_scan(struct exchange *exchange)
 {
     struct listing *listing = exchange->work;
@@ -151,8 +180,10 @@ static void begin_scan(struct exchange *exchange)
         return;
     listing->scan.visit = visit;
     listing->scan.end = finish;
-    annotation_scan_begin(exchange, family, slice_of(NULL, 0));
+    listing->scan.runs_in_background = true;
+    annotation_scan_prepare(exchange, family, slice_of(NULL, 0));
     listing->tallies = memory_zeroed(listing->scan.channels.count + 1, sizeof *listing->tallies);
+    exchange_later(exchange, tally_channels);
 }
 
 static void ask_chosen(struct exchange *exchange);

@@ -2,22 +2,17 @@
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_mutes.h"
 #include "app/annotations/http/annotation_scan.h"
+#include "app/annotations/http/channel_indexes.h"
+#include "app/annotations/index_lookup.h"
 #include "base/check.h"
 #include "json/members.h"
 
 #include <stdlib.h>
 
-enum { TAGS_COUNTED_MAX = 20000, TAGS_LISTED_MAX = 200 };
-
 struct tags_work {
     struct annotation_scan scan;
     struct annotation_query query;
-    json_t *counts; // maps a tag in lower case to its item of the response
-};
-
-struct counted_tag {
-    const char *name; // borrowed from `counts`
-    json_int_t annotations;
+    struct tag_counts counts;
 };
 
 static void end_tags_work(void *context)
@@ -25,36 +20,8 @@ static void end_tags_work(void *context)
     struct tags_work *work = context;
     annotation_scan_release(&work->scan);
     annotation_query_release(&work->query);
-    json_decref(work->counts);
+    tag_counts_release(&work->counts);
     free(work);
-}
-
-static void count_tag(json_t *counts, const char *key, struct slice tag)
-{
-    json_t *item = json_object_get(counts, key);
-    if (item == NULL && json_object_size(counts) >= TAGS_COUNTED_MAX)
-        return;
-    if (item == NULL) {
-        item = json_object();
-        members_put(counts, key, item);
-    }
-    // Of several spellings, the one in lower case sorts last.
-    if (slice_compare(tag, members_slice(item, "name")) > 0)
-        members_put(item, "name", members_new_string("", tag));
-    members_put_number(item, "annotations", members_number(item, "annotations") + 1);
-}
-
-static void count_tags(json_t *counts, const struct annotation *annotation)
-{
-    struct annotation_tag_key keys[ANNOTATION_TAGS_MAX];
-    for (unsigned i = 0; i < annotation->tag_count; i++) {
-        unsigned first = 0;
-        keys[i] = annotation_tag_key_of(annotation->tags[i]);
-        while (strcmp(keys[first].text, keys[i].text) != 0)
-            first++;
-        if (first == i)
-            count_tag(counts, keys[i].text, annotation->tags[i]);
-    }
 }
 
 static bool tags_visit(struct exchange *exchange, struct slice channel,
@@ -66,40 +33,45 @@ static bool tags_visit(struct exchange *exchange, struct slice channel,
         !annotation_query_matches(&work->query, &entry.annotation) ||
         annotation_query_hides(&work->query, &entry.annotation))
         return true;
-    count_tags(work->counts, &entry.annotation);
+    tag_counts_add_annotation(&work->counts, &entry.annotation);
     return true;
-}
-
-static int compare_tags(const void *left, const void *right)
-{
-    const struct counted_tag *a = left;
-    const struct counted_tag *b = right;
-    if (a->annotations != b->annotations)
-        return a->annotations > b->annotations ? -1 : 1;
-    return strcmp(a->name, b->name);
 }
 
 static void tags_finish(struct exchange *exchange)
 {
     const struct tags_work *work = exchange->work;
-    struct counted_tag *tags = memory_zeroed(json_object_size(work->counts) + 1, sizeof *tags);
-    size_t count = 0;
-    const char *name;
-    json_t *value;
-    json_object_foreach(work->counts, name, value)
-    {
-        tags[count++] = (struct counted_tag){json_string_value(json_object_get(value, "name")),
-                                             (json_int_t)members_number(value, "annotations")};
-    }
-    qsort(tags, count, sizeof *tags, compare_tags);
     json_t *answer = exchange_success();
-    json_t *items = json_array();
-    for (size_t i = 0; i < count && i < TAGS_LISTED_MAX; i++)
-        members_append(
-            items, json_pack("{ss,sI}", "name", tags[i].name, "annotations", tags[i].annotations));
-    members_put(answer, "tags", items);
-    free(tags);
+    members_put(answer, "tags", tag_counts_to_json(&work->counts));
     exchange_answer(exchange, 200, answer);
+}
+
+// Returns false if the channels' indexes cannot answer the query.
+static bool count_tags_in_indexes(struct exchange *exchange)
+{
+    struct tags_work *work = exchange->work;
+    const struct annotation_channels *channels = &work->scan.channels;
+    if (!annotation_query_is_indexed(&work->query) || work->query.tag_length > 0)
+        return false;
+    for (size_t i = 0; i < channels->count; i++) {
+        const struct annotation_index *index =
+            channel_indexes_find(exchange, slice_of_text(channels->items[i].name), &work->query);
+        if (index == NULL)
+            return false;
+        index_lookup_tags(index, &work->query, &work->counts);
+    }
+    return true;
+}
+
+static void count_tags(struct exchange *exchange)
+{
+    struct tags_work *work = exchange->work;
+    if (count_tags_in_indexes(exchange)) {
+        tags_finish(exchange);
+        return;
+    }
+    tag_counts_release(&work->counts);
+    tag_counts_init(&work->counts);
+    annotation_scan_again(exchange, 0);
 }
 
 static void respond_tags_mutes(struct exchange *exchange, const struct reply *reply)
@@ -112,17 +84,20 @@ static void respond_tags_mutes(struct exchange *exchange, const struct reply *re
         return;
     }
     annotation_mutes_take(&work->query, reply);
-    if (annotation_take_family(exchange, channel, &family))
-        annotation_scan_begin(exchange, family, channel);
+    if (!annotation_take_family(exchange, channel, &family))
+        return;
+    annotation_scan_prepare(exchange, family, channel);
+    exchange_later(exchange, count_tags);
 }
 
 void handle_tags(struct exchange *exchange)
 {
     struct tags_work *work = memory_zeroed(1, sizeof *work);
     annotation_query_init(&work->query);
-    work->counts = json_object();
+    tag_counts_init(&work->counts);
     work->scan.visit = tags_visit;
     work->scan.end = tags_finish;
+    work->scan.runs_in_background = true;
     exchange->work = work;
     exchange->end_work = end_tags_work;
     if (!annotation_take_query(exchange, &work->query))

@@ -18,6 +18,9 @@
 
 enum { JSON_BYTES_GUESS = 1024 };
 
+// Each exchange that works in the background may have gathered a page of a few MiB.
+enum { BACKGROUND_EXCHANGES_MAX = 4 };
+
 // An exchange is large, and most live for some microseconds: the memory of the last ones is used
 // again. The address sanitizer takes it for freed meanwhile.
 static struct exchange *make(struct front *front)
@@ -443,6 +446,17 @@ void exchange_later(struct exchange *exchange, exchange_step *step)
     list_append(exchange->has_begun ? turns->next : turns, &exchange->turn);
 }
 
+void exchange_in_background(struct exchange *exchange, exchange_step *step)
+{
+    CHECK(!exchange_is_answered(exchange) && list_empty(&exchange->turn));
+    struct list *queue = &exchange->front->background;
+    struct list *successor = exchange->is_in_background ? queue->next : queue;
+    for (unsigned ahead = 1; ahead < BACKGROUND_EXCHANGES_MAX && successor != queue; ahead++)
+        successor = successor->next;
+    exchange->step = step;
+    list_append(successor, &exchange->turn);
+}
+
 void exchange_poll(struct exchange *exchange, exchange_step *step)
 {
     CHECK(!exchange_is_answered(exchange) && list_empty(&exchange->turn));
@@ -460,6 +474,17 @@ void exchange_run_turn(struct front *front)
         return;
     struct exchange *exchange = LIST_ITEM(first, struct exchange, turn);
     exchange->has_begun = true;
+    exchange->step(exchange);
+    go_on(exchange);
+}
+
+void exchange_run_background_turn(struct front *front)
+{
+    struct list *first = list_take_first(&front->background);
+    if (first == NULL)
+        return;
+    struct exchange *exchange = LIST_ITEM(first, struct exchange, turn);
+    exchange->is_in_background = true;
     exchange->step(exchange);
     go_on(exchange);
 }

@@ -16,7 +16,7 @@
 //  4. Handlers see requests whose token was right and whose body is complete and within its limit.
 //     What they ask of the host for keys outside of a permit is answered ERR_FORBIDDEN.
 //  5. Until it is answered the host or the worker owes it a reply, or it stands in the line of the
-//     front's turns, of its pollers, or of one of its intake queues.
+//     front's turns, of its background work, of its pollers, or of one of its intake queues.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_EXCHANGE_H
 #define BRUSIO_FRONT_HTTP_SERVER_EXCHANGE_H
 
@@ -126,6 +126,7 @@ struct exchange {
     exchange_step *step;
     struct list turn;      // among the front's turns, until `step` is called; or in a queue
     bool has_begun;        // it had a turn
+    bool is_in_background; // it had a turn in the background
     bool suspended;        // the connection waits for `respond` or `step`
     struct stream *stream; // owned; NULL unless the answer goes on
     struct list in_waits;  // see stream_wait
@@ -221,11 +222,17 @@ void exchange_take_back(struct exchange *exchange, struct buf *body);
 // begins, so that only one exchange gathers at a time.
 void exchange_later(struct exchange *exchange, exchange_step *step);
 
+// Like exchange_later, for long work that must not delay other requests. A few such exchanges take
+// turns, and further ones wait until one of those has finished.
+void exchange_in_background(struct exchange *exchange, exchange_step *step);
+
 // Calls `step` again within FRONT_POLL_MS. For handlers that wait for a condition.
 void exchange_poll(struct exchange *exchange, exchange_step *step);
 
 // Lets the first exchange in the front's line of turns go on.
 void exchange_run_turn(struct front *front);
+// The same for the exchanges that work in the background.
+void exchange_run_background_turn(struct front *front);
 
 // Answers with an error: `name` short and stable, the sentence says what is wrong and what to do.
 // Characters outside ASCII become `?`.

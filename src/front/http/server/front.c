@@ -14,6 +14,7 @@ void front_init(struct front *front, struct host *host, struct clock clock)
         list_init(&front->lines[i]);
     list_init(&front->orphans);
     list_init(&front->turns);
+    list_init(&front->background);
     list_init(&front->pollers);
     table_init(&front->quota_accounts);
     stream_init_all(front);
@@ -35,6 +36,8 @@ void front_release(struct front *front)
     event_buffer_release(&front->event_buffer);
     if (front->report != NULL)
         front->reporter->end(front->report);
+    if (front->task != NULL)
+        front->task->end(front->task_state);
 }
 
 void front_look_for_pause(struct front *front)

@@ -14,6 +14,7 @@
 #define BRUSIO_FRONT_HTTP_SERVER_FRONT_H
 
 #include "base/list.h"
+#include "front/http/server/background_task.h"
 #include "front/http/server/callers.h"
 #include "front/status/event_log.h"
 #include "front/status/time_series.h"
@@ -88,7 +89,8 @@ struct front {
     struct list lines[PATIENCE_COUNT];
     struct list orphans; // exchanges whose connection has ended, and to which the host owes a reply
     struct list turns;   // exchanges that go on when the server runs next, one each time
-    struct list pollers; // exchanges that move to `turns` at `poll_us`
+    struct list background; // exchanges that go on when `turns` leaves time
+    struct list pollers;    // exchanges that move to `turns` at `poll_us`
     uint64_t poll_us;
     uint64_t exchange_count;                   // the number of exchanges created so far
     struct exchange *spares[FRONT_SPARES_MAX]; // memory of exchanges that have ended
@@ -96,9 +98,11 @@ struct front {
     struct stream_lines streams; // answers that go on
     struct event_buffer event_buffer;
     struct cluster_publisher cluster_publisher;
-    const struct routes *added;      // of an application; borrowed; NULL without one
-    const struct reporter *reporter; // borrowed; NULL without one
-    void *report;                    // NULL until somebody follows
+    const struct routes *added;         // of an application; borrowed; NULL without one
+    const struct reporter *reporter;    // borrowed; NULL without one
+    void *report;                       // NULL until somebody follows
+    const struct background_task *task; // borrowed; NULL without one
+    void *task_state;
     struct callers callers;
     struct slice token;        // borrowed
     uint64_t token_generation; // incremented whenever the root token is replaced

@@ -10,6 +10,7 @@
 #ifndef BRUSIO_FRONT_HTTP_SERVER_ROUTER_H
 #define BRUSIO_FRONT_HTTP_SERVER_ROUTER_H
 
+#include "front/http/server/background_task.h"
 #include "front/http/server/exchange.h"
 #include "front/http/server/reporter.h"
 #include "people/repair.h"
@@ -56,8 +57,9 @@ struct route {
 struct routes {
     const struct route *items;
     size_t count;
-    const struct reporter *reporter; // of the application; NULL: it has nothing to tell
-    repair_name_reader *read_name;   // reads the application's display names; may be NULL
+    const struct reporter *reporter;    // of the application; NULL: it has nothing to tell
+    repair_name_reader *read_name;      // reads the application's display names; may be NULL
+    const struct background_task *task; // may be NULL
 };
 
 #endif
