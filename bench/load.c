@@ -1,5 +1,6 @@
 #include "load.h"
 
+#include "base/ascending.h"
 #include "base/check.h"
 #include "measure.h"
 
@@ -263,13 +264,6 @@ static enum err make_operations(struct run *run, struct errmsg *detail)
     return error;
 }
 
-static int compare_numbers(const void *a, const void *b)
-{
-    uint64_t left = *(const uint64_t *)a;
-    uint64_t right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
-}
-
 enum err load_run(struct load *load, const struct load_plan *plan, struct load_result *result,
                   struct errmsg *detail)
 {
@@ -282,7 +276,7 @@ enum err load_run(struct load *load, const struct load_plan *plan, struct load_r
     result->wall_ns = now_ns() - run.begun_ns;
     if (error == ERR_OK) {
         uint64_t operations = result->operations = run.operations;
-        qsort(run.latencies_ns, operations, sizeof *run.latencies_ns, compare_numbers);
+        qsort(run.latencies_ns, operations, sizeof *run.latencies_ns, ascending_compare);
         result->p50_ns = run.latencies_ns[operations / 2];
         result->p99_ns = run.latencies_ns[operations * 99 / 100];
         result->p999_ns = run.latencies_ns[operations * 999 / 1000];

@@ -1,4 +1,4 @@
-// Exponential search in an array of structs that is sorted by a uint64_t field.
+// Sorts and searches arrays that are ordered by a uint64_t.
 #ifndef BRUSIO_BASE_ASCENDING_H
 #define BRUSIO_BASE_ASCENDING_H
 
@@ -6,7 +6,16 @@
 #include <stdint.h>
 #include <string.h>
 
-// The layout of the array: the size of an element and the offset of the sort key within it.
+// Compares two elements of an array of uint64_t, for qsort and bsearch.
+static inline int ascending_compare(const void *left, const void *right)
+{
+    uint64_t a = *(const uint64_t *)left;
+    uint64_t b = *(const uint64_t *)right;
+    return (a > b) - (a < b);
+}
+
+// The layout of an array of structs: the size of an element and the offset of the sort key within
+// it.
 struct ascending {
     size_t item_bytes;
     size_t offset;

@@ -155,3 +155,11 @@ void members_write(struct buf *out, json_t *object)
     document_append(out, object);
     json_decref(object);
 }
+
+bool members_array_has(const json_t *array, const json_t *item)
+{
+    for (size_t i = 0; i < json_array_size(array); i++)
+        if (json_equal(json_array_get(array, i), item))
+            return true;
+    return false;
+}

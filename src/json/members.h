@@ -41,6 +41,9 @@ static inline bool members_have(const json_t *object, const char *name)
     return json_object_get(object, name) != NULL;
 }
 
+// Returns whether an element of `array` equals `item`.
+bool members_array_has(const json_t *array, const json_t *item);
+
 // A member that must be there: a string (members_text: not an empty one), true or false, or an
 // integer from `least` to `most`. Slices borrow from the object.
 WARN_UNUSED enum err members_string(const json_t *object, const char *name, struct slice *out,

@@ -2,6 +2,7 @@
 
 #include "cli/client/keyspace_list.h"
 #include "cli/client/kv.h"
+#include "cli/commands/json_result.h"
 #include "json/members.h"
 
 #include <inttypes.h>
@@ -14,25 +15,16 @@ static bool member_is(const json_t *object, const char *name, const char *text)
     return slice_equal(members_slice(object, name), slice_of_text(text));
 }
 
-static void print_member(const json_t *object, const char *name)
-{
-    struct buf bytes;
-    buf_init(&bytes, ANSWER_BYTES_MAX);
-    output_read_bytes(&bytes, object, name);
-    output_printable(stdout, buf_slice(&bytes));
-    buf_release(&bytes);
-}
-
 static void print_write(const json_t *write)
 {
     if (members_have(write, "outcome"))
-        print_member(write, "outcome");
+        json_result_print(write, "outcome");
     else
         printf("conflict");
     putchar(' ');
-    print_member(write, "key");
+    json_result_print(write, "key");
     printf("  (etag ");
-    print_member(write, "version");
+    json_result_print(write, "version");
     putchar(')');
     if (members_have(write, "conflicts"))
         printf(": %" PRIu64 " versions", members_number(write, "conflicts") + 1);
@@ -92,7 +84,7 @@ enum exit_code outcome_report(struct session *session, const char *version)
         print_write(write);
     if (!session->output.json && is_rejected &&
         (members_have(write, "value") || members_have(write, "value_base64"))) {
-        print_member(write, "value");
+        json_result_print(write, "value");
         putchar('\n');
     }
     json_decref(write);

@@ -1,5 +1,7 @@
 #include "core/node/sync_times.h"
 
+#include "base/ascending.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,13 +18,6 @@ void sync_times_sample(struct sync_times *times, uint64_t syncs, uint64_t total_
     times->sampled_ms = now_ms;
 }
 
-static int compare_samples(const void *a, const void *b)
-{
-    uint64_t left = *(const uint64_t *)a;
-    uint64_t right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
-}
-
 uint64_t sync_times_median_us(const struct sync_times *times)
 {
     uint64_t sorted[SYNC_TIMES_SAMPLES_MAX];
@@ -30,6 +25,6 @@ uint64_t sync_times_median_us(const struct sync_times *times)
     if (count < SYNC_TIMES_SAMPLES_MIN)
         return 0;
     memcpy(sorted, times->samples_us, sizeof sorted);
-    qsort(sorted, count, sizeof *sorted, compare_samples);
+    qsort(sorted, count, sizeof *sorted, ascending_compare);
     return sorted[count / 2];
 }

@@ -1,6 +1,7 @@
 // Maintains the secondary index. It has one row for each label (index term) of each current version
 // of a key, sorted by label and then by slot and key.
 
+#include "base/ascending.h"
 #include "core/space/space_labels.h"
 
 #include "base/check.h"
@@ -46,19 +47,12 @@ static void append_labels(struct space *space, const struct version *version,
     out->count += labels.count;
 }
 
-static int compare_labels(const void *a, const void *b)
-{
-    uint64_t left = *(const uint64_t *)a;
-    uint64_t right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
-}
-
 // Sorts the list of labels and removes duplicates.
 static void labels_seal(struct label_list *list)
 {
     size_t kept = 0;
     if (list->count > 0)
-        qsort(list->items, list->count, sizeof *list->items, compare_labels);
+        qsort(list->items, list->count, sizeof *list->items, ascending_compare);
     for (size_t i = 0; i < list->count; i++)
         if (i == 0 || list->items[i] != list->items[i - 1])
             list->items[kept++] = list->items[i];

@@ -1,6 +1,7 @@
 #include "store/lmdb/store_pager.h"
 
 #include "adapter/os/page_cache.h"
+#include "base/ascending.h"
 #include "base/check.h"
 #include "store/lmdb/store_chunks.h"
 
@@ -31,18 +32,11 @@ static void add_if_missing(struct window *window, const struct store_pages *page
         window->numbers[window->count++] = number;
 }
 
-static int compare_numbers(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left;
-    uint64_t b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
-}
-
 // Adjacent pages are requested together, so that they cost one I/O.
 static void request(const struct store_pages *pages, struct window *window)
 {
     const uint64_t *numbers = window->numbers;
-    qsort(window->numbers, window->count, sizeof *numbers, compare_numbers);
+    qsort(window->numbers, window->count, sizeof *numbers, ascending_compare);
     for (size_t first = 0, end = 1; first < window->count; end++) {
         if (end < window->count && numbers[end] <= numbers[end - 1] + 1)
             continue;

@@ -111,14 +111,6 @@ static enum err apply_decision(struct client *client, const json_t *decision, st
     return error;
 }
 
-static bool has_decision(const json_t *decisions, const json_t *decision)
-{
-    for (size_t i = 0; i < json_array_size(decisions); i++)
-        if (json_equal(json_array_get(decisions, i), decision))
-            return true;
-    return false;
-}
-
 enum err annotate_backup_restore_moderation(struct client *client, const json_t *state,
                                             const json_t *channels, struct errmsg *detail)
 {
@@ -129,7 +121,7 @@ enum err annotate_backup_restore_moderation(struct client *client, const json_t 
     if (error == ERR_OK && json_array_size(saved) > 0)
         error = fetch_decisions(client, channels, current, &why);
     for (size_t i = 0; i < json_array_size(saved) && error == ERR_OK; i++)
-        if (!has_decision(current, json_array_get(saved, i)))
+        if (!members_array_has(current, json_array_get(saved, i)))
             error = apply_decision(client, json_array_get(saved, i), &why);
     json_decref(current);
     json_decref(saved);

@@ -113,21 +113,14 @@ static void apply(const struct restorer *restorer, enum method method, const cha
     json_decref(body);
 }
 
-static bool contains(const json_t *array, const json_t *item)
-{
-    for (size_t i = 0; i < json_array_size(array); i++)
-        if (json_equal(json_array_get(array, i), item))
-            return true;
-    return false;
-}
-
 // Returns item `index` of the backup's list `list` ("subscriptions" or "muted"), or NULL if the
 // node's current list already contains that item.
 static const char *missing(const struct restorer *restorer, const char *list, size_t index)
 {
     const json_t *item = json_array_get(json_object_get(restorer->saved, list), index);
-    return contains(json_object_get(restorer->current, list), item) ? NULL
-                                                                    : json_string_value(item);
+    return members_array_has(json_object_get(restorer->current, list), item)
+               ? NULL
+               : json_string_value(item);
 }
 
 static void restore_names(const struct restorer *restorer)

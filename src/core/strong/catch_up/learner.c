@@ -175,7 +175,7 @@ static const struct replica_set *select_shard(struct learner *learner)
     for (unsigned i = learner->finished_keyspaces;
          catch_up->promotions.is_learner && set == NULL && i < map->keyspace_count; i++) {
         const struct map_keyspace *keyspace = &map->keyspaces[i];
-        if (!promotion_is_awaited(catch_up, keyspace))
+        if (!local_is_learner(catch_up->local, keyspace))
             continue;
         if (learner->first_rank == 0)
             learner->finished_keyspaces = i;

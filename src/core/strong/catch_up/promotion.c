@@ -57,14 +57,6 @@ void promotion_on_map(struct catch_up *catch_up)
                              node_set_has(local_learners(catch_up->local), catch_up->local->self);
 }
 
-bool promotion_is_awaited(const struct catch_up *catch_up, const struct map_keyspace *keyspace)
-{
-    for (unsigned i = 0; i < keyspace->set_count; i++)
-        if (node_set_has(keyspace->sets[i].joining, catch_up->local->self))
-            return true;
-    return false;
-}
-
 bool promotion_is_pending(const struct catch_up *catch_up, uint32_t keyspace, uint16_t slot)
 {
     const struct replica_set *set = local_slot(catch_up->local, keyspace, slot);
@@ -146,7 +138,7 @@ static bool next_promotion(const struct catch_up *catch_up, const struct map_key
                            struct want_promote *promote, uint64_t after_epoch)
 {
     const struct synced_slots *synced = find(&catch_up->promotions, keyspace->keyspace.id);
-    if (synced == NULL || !promotion_is_awaited(catch_up, keyspace))
+    if (synced == NULL || !local_is_learner(catch_up->local, keyspace))
         return false;
     uint64_t lowest = UINT64_MAX;
     slot_set_clear(&promote->slots);

@@ -30,9 +30,6 @@ struct promotions {
 void promotions_release(struct promotions *promotions);
 void promotion_on_map(struct catch_up *catch_up);
 
-// Returns whether this node is a learner of any shard of the keyspace.
-bool promotion_is_awaited(const struct catch_up *catch_up, const struct map_keyspace *keyspace);
-
 // Returns whether this node is a learner of the slot and still has to catch up from a live primary.
 bool promotion_is_pending(const struct catch_up *catch_up, uint32_t keyspace, uint16_t slot);
 

@@ -1,5 +1,7 @@
 #include "core/strong/cleanup/cutoff.h"
 
+#include "base/ascending.h"
+
 #include <stdlib.h>
 
 void cutoff_visit(struct cutoff *cutoff, struct rng *rng, uint64_t rank)
@@ -11,18 +13,11 @@ void cutoff_visit(struct cutoff *cutoff, struct rng *rng, uint64_t rank)
         cutoff->samples[index] = rank;
 }
 
-static int compare_ranks(const void *a, const void *b)
-{
-    uint64_t left = *(const uint64_t *)a;
-    uint64_t right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
-}
-
 static void choose_quantile(struct cutoff *cutoff, bool repeats, unsigned divisor)
 {
     size_t count = cutoff->visited < CUTOFF_SAMPLES ? cutoff->visited : CUTOFF_SAMPLES;
     size_t taken = 0;
-    qsort(cutoff->samples, count, sizeof *cutoff->samples, compare_ranks);
+    qsort(cutoff->samples, count, sizeof *cutoff->samples, ascending_compare);
     // The keys that this round has taken are gone, so the quantile is that of the others.
     while (repeats && taken < count && cutoff->samples[taken] <= cutoff->rank)
         taken++;

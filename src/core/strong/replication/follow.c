@@ -56,14 +56,6 @@ void follow_publish(struct replication *replication, struct slice commits)
     }
 }
 
-static bool is_learner(const struct replication *replication, const struct map_keyspace *keyspace)
-{
-    for (unsigned i = 0; i < keyspace->set_count; i++)
-        if (node_set_has(keyspace->sets[i].joining, replication->local->self))
-            return true;
-    return false;
-}
-
 // A node that catches up on a slot receives records that never enter the change feed. COMMIT_MISSED
 // tells its watchers to read the keyspace again. Without it, a watch that polls this node would not
 // notice a slot that moved away and back between two polls.
@@ -76,7 +68,7 @@ void follow_on_map(struct replication *replication)
         bool had_all = followed->has_all && followed->keyspace == id;
         bool has_all = local_has_all(replication->local, id);
         *followed = (struct followed_keyspace){.keyspace = id, .has_all = has_all};
-        if ((has_all && !had_all) || is_learner(replication, &map->keyspaces[i]))
+        if ((has_all && !had_all) || local_is_learner(replication->local, &map->keyspaces[i]))
             commits_add(&replication->commits,
                         &(struct commit){.kind = COMMIT_MISSED, .keyspace = id});
     }

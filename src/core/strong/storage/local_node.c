@@ -72,3 +72,11 @@ bool local_has_all(const struct local_node *local, uint32_t id)
             return false;
     return true;
 }
+
+bool local_is_learner(const struct local_node *local, const struct map_keyspace *keyspace)
+{
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        if (node_set_has(keyspace->sets[i].joining, local->self))
+            return true;
+    return false;
+}

@@ -42,4 +42,7 @@ bool local_serves(const struct local_node *local, uint32_t keyspace, uint16_t sl
 // Whether this node is in sync in all slots of a keyspace, by the newest map.
 bool local_has_all(const struct local_node *local, uint32_t keyspace);
 
+// Returns whether this node is a learner of any shard of the keyspace.
+bool local_is_learner(const struct local_node *local, const struct map_keyspace *keyspace);
+
 #endif
