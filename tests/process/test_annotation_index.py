@@ -59,7 +59,8 @@ class Index(people.PeopleTest):
         client = self.cluster.client(node)
         cluster.wait_for(f"node {node} lists {total} notes", lambda: ask(
             client, "GET", f"/v1/annotations?limit=1&channel={channel}")["total"] == total)
-        for query in "annotations?limit=7", "annotations?sort=rating&order=asc", "annotations?tag=RED", "tags?":
+        for query in ("annotations?limit=7", "annotations?sort=rating&order=asc", "annotations?tag=RED", "tags?",
+                      "annotations?since=2023-11-14T22:13:24Z"):
             path = f"/v1/{query}&channel={channel}".replace("?&", "?")
             cluster.wait_for(f"the index and a scan agree on {path}", lambda path=path: people.ask_index(
                 client, path) == ask(client, "GET", path + EVERY_NOTE))

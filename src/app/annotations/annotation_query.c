@@ -261,8 +261,13 @@ bool annotation_query_is_filter(const struct annotation_query *query)
 bool annotation_query_is_indexed(const struct annotation_query *query)
 {
     const unsigned scanned = 1u << SETTING_LINK | 1u << SETTING_AUTHOR | 1u << SETTING_ANSWERED |
-                             1u << SETTING_SINCE | 1u << SETTING_NEEDLE | 1u << SETTING_CONFLICTS;
+                             1u << SETTING_NEEDLE | 1u << SETTING_CONFLICTS;
     return (query->given & scanned) == 0 && (!query->ascending || query->now_ms == 0);
+}
+
+bool annotation_query_has_since(const struct annotation_query *query)
+{
+    return is_given(query, SETTING_SINCE);
 }
 
 // --- muted authors

@@ -107,8 +107,10 @@ WARN_UNUSED enum err annotation_query_check(const struct annotation_query *query
 // Whether it names neither an order nor a page: as those may who are told of news.
 bool annotation_query_is_filter(const struct annotation_query *query);
 
-// Returns whether an index can answer the query, which may then filter only by channel and tag.
+// Returns whether an index can answer the query, which may then filter only by channel, tag and
+// time.
 bool annotation_query_is_indexed(const struct annotation_query *query);
+bool annotation_query_has_since(const struct annotation_query *query);
 
 // Leaves the annotations of an author out, unless the query shows the muted. Past
 // ANNOTATION_MUTES_MAX nothing is added.

@@ -2,6 +2,9 @@
 
 #include "base/check.h"
 
+// The index has no totals by time, so a listing with `since` visits each note that matches.
+enum { RECENT_NOTES_MAX = 10000 };
+
 // --- muted authors
 
 // Returns whether the query mutes exactly one of the note's owner and the author whom its proof
@@ -181,7 +184,30 @@ static void offer_ranks(struct page_walk *walk)
     }
 }
 
-void index_lookup_page(const struct annotation_index *index, struct annotation_selection *selection)
+static bool offer_recent_notes(const struct sorted_list *by_time, struct slice channel,
+                               struct annotation_selection *selection)
+{
+    const struct annotation_query *query = selection->query;
+    const struct annotation_sort_fields last = {.modified_ms = UINT64_MAX};
+    struct sorted_cursor cursor =
+        sorted_list_seek(by_time, &last, annotation_index_orders[ANNOTATION_SORT_TIME]);
+    for (unsigned count = 0; count <= RECENT_NOTES_MAX; count++) {
+        const struct indexed_note *note = sorted_cursor_previous(&cursor);
+        if (note == NULL || note->fields.modified_ms <= query->since_ms)
+            return true;
+        if (is_note_muted(query, note)) {
+            selection->muted++;
+            continue;
+        }
+        struct annotation_place place = annotation_query_place_of(query, &note->fields, channel);
+        selection->total++;
+        selection->checksum += note->checksum;
+        (void)annotation_selection_offer_place(selection, &place);
+    }
+    return false;
+}
+
+bool index_lookup_page(const struct annotation_index *index, struct annotation_selection *selection)
 {
     const struct annotation_query *query = selection->query;
     const struct note_group *group = &index->all;
@@ -191,9 +217,12 @@ void index_lookup_page(const struct annotation_index *index, struct annotation_s
     if (query->tag_length > 0) {
         muted.tag = annotation_index_find_tag(index, slice_of(query->tag, query->tag_length));
         if (muted.tag == NULL)
-            return;
+            return true;
         group = &muted.tag->notes;
     }
+    if (annotation_query_has_since(query))
+        return offer_recent_notes(&group->orders[ANNOTATION_SORT_TIME],
+                                  slice_of_text(index->channel), selection);
     walk_muted_authors(index, &muted);
     selection->total += group->orders[query->sort].count - muted.count;
     selection->checksum += group->checksum - muted.checksum;
@@ -202,6 +231,7 @@ void index_lookup_page(const struct annotation_index *index, struct annotation_s
                                     .query = query,
                                     .notes = &group->orders[query->sort],
                                     .channel = slice_of_text(index->channel)});
+    return true;
 }
 
 // --- tags and totals

@@ -17,9 +17,10 @@ bool index_lookup_needs_signatures(const struct annotation_index *index,
                                    const struct annotation_query *query);
 
 // The query must be indexed (annotation_query_is_indexed). The selection gets only the places of
-// the notes, and annotation_selection_load adds their contents.
-void index_lookup_page(const struct annotation_index *index,
-                       struct annotation_selection *selection);
+// the notes, and annotation_selection_load adds their contents. Returns false if too many notes
+// match `since` to count them at once. The selection can then only be released.
+WARN_UNUSED bool index_lookup_page(const struct annotation_index *index,
+                                   struct annotation_selection *selection);
 
 // Applies only the mutes of the query.
 void index_lookup_tags(const struct annotation_index *index, const struct annotation_query *query,

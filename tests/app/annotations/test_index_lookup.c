@@ -156,6 +156,8 @@ static void begin_query(const struct world *world, uint64_t draw, struct annotat
     for (unsigned author = 0; author < AUTHORS; author++)
         if (draw / 72 % 7 >> author & 1)
             annotation_query_mute(query, id_of(world, author, 0).author);
+    if (draw / 504 % 4 == 0)
+        set(query, "since", "1970-01-01T00:00:00.001Z");
     query->now_ms = query->ascending ? 0 : NOW_MS;
 }
 
@@ -176,7 +178,7 @@ static json_t *expect_equal_page(struct world *world, const struct annotation_qu
     annotation_selection_init(&scanned, query);
     for (unsigned channel = 0; channel < CHANNELS; channel++) {
         assert_false(index_lookup_needs_signatures(&world->indexes[channel], query));
-        index_lookup_page(&world->indexes[channel], &indexed);
+        assert_true(index_lookup_page(&world->indexes[channel], &indexed));
         for (unsigned i = 0; i < NOTES; i++) {
             struct scan_entry entry = stored_scan(&world->notes[channel][i]);
             if (is_scanned(world, channel, i))
@@ -300,7 +302,7 @@ TEST_WITH(test_index_lookup__a_page_fails_if_the_store_lacks_a_note, setup_world
     buf_clear(&world->notes[1][0].versions);
     annotation_query_init(&query);
     annotation_selection_init(&selection, &query);
-    index_lookup_page(&world->indexes[1], &selection);
+    assert_true(index_lookup_page(&world->indexes[1], &selection));
     assert_int_equal(annotation_selection_load(&selection, read_versions, world), ERR_NOT_FOUND);
     annotation_selection_release(&selection);
 }

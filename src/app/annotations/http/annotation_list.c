@@ -96,9 +96,8 @@ static bool select_from_indexes(struct exchange *exchange)
     for (size_t i = 0; i < channels->count; i++) {
         const struct annotation_index *index =
             channel_indexes_find(exchange, slice_of_text(channels->items[i].name), &work->query);
-        if (index == NULL)
+        if (index == NULL || !index_lookup_page(index, &work->selection))
             return false;
-        index_lookup_page(index, &work->selection);
     }
     return channel_indexes_load(exchange, &work->selection);
 }

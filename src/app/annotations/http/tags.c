@@ -50,7 +50,8 @@ static bool count_tags_in_indexes(struct exchange *exchange)
 {
     struct tags_work *work = exchange->work;
     const struct annotation_channels *channels = &work->scan.channels;
-    if (!annotation_query_is_indexed(&work->query) || work->query.tag_length > 0)
+    if (!annotation_query_is_indexed(&work->query) || work->query.tag_length > 0 ||
+        annotation_query_has_since(&work->query))
         return false;
     for (size_t i = 0; i < channels->count; i++) {
         const struct annotation_index *index =
