@@ -1,10 +1,12 @@
 // New epochs: takeovers, receipts and restarts.
 
+#include "base/check.h"
 #include "broken_rule.h"
 #include "scenario.h"
 #include "testing.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define WITHOUT_P (node_bit(B) | node_bit(Q))
 
@@ -40,6 +42,77 @@ TEST_WITH(test_failover__a_new_primary_completes_the_longest_tail, NULL, broken_
     assert_false(replicas_diverge());
     broken_rule_goes_wrong(RULE_TAKEOVER, replicas_diverge);
     broken_rule_goes_wrong(RULE_GREATEST_RECORD, replicas_diverge);
+}
+
+enum { LARGE_VALUE_BYTES = 2000, REPEATED_WANT_US = 30 * 1000 };
+
+// Delivers a map in which the slot of TWO has the replica set `two`, and all others have `one`.
+static void map_two_shards(struct strong_bench *bench, node_set live, struct replica_set one,
+                           struct replica_set two)
+{
+    struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        slots[slot] = slot == slot_of_key(slice_of_text(TWO)) ? two : one;
+    enum level level = bench->map.level;
+    bench_make_whole_map(bench, live, &one);
+    bench->map.level = level;
+    map_keyspace_intern(&bench->map.keyspaces[0], slots);
+    free(slots);
+    for (node_id id = node_set_first(live); id != NODE_NONE; id = node_set_after(live, id))
+        bench_tell(bench, id);
+}
+
+// The primaries P and Q each write `value`. P then dies, and B takes over both shards. Only Q has
+// the two writes, and its answers are limited to `message_bytes_max`.
+static struct strong_bench *unite_two_tails(const char *value, size_t message_bytes_max,
+                                            enum level level)
+{
+    struct strong_bench *bench = bench_new(J);
+    bench->map.level = level;
+    bench->nodes[Q]->strong.replication.tail_message_bytes_max = message_bytes_max;
+    map_two_shards(bench, EVERYONE, bench_set(ALL, 0, 0, P), bench_set(EVERYONE, 0, 0, Q));
+    bench_run(bench);
+    (void)bench_put(bench, P, ONE, value);
+    (void)bench_put(bench, Q, TWO, value);
+    bench_deliver(bench, P, Q);
+    bench_lose_all(bench);
+    map_two_shards(bench, WITHOUT_P | node_bit(J), bench_set(WITHOUT_P, 0, 0, B),
+                   bench_set(WITHOUT_P | node_bit(J), 0, 0, B));
+    return bench;
+}
+
+TEST(test_failover__the_tails_of_several_primaries_may_exceed_one_message)
+{
+    char value[LARGE_VALUE_BYTES + 1] = {0};
+    memset(value, 'v', LARGE_VALUE_BYTES);
+    // No part is lost, or the first, or the second.
+    for (unsigned lost = 0; lost <= 2; lost++) {
+        struct strong_bench *bench = unite_two_tails(value, 3 * LARGE_VALUE_BYTES / 2, LEVEL_KNOWN);
+        for (unsigned part = 1; part <= 2; part++) {
+            bench_deliver_kind(bench, B, Q, MESSAGE_TAIL_WANT);
+            assert_int_equal(bench_count(bench, Q, B, MESSAGE_TAIL), 1);
+            if (part == lost)
+                (void)bench_lose(bench, Q, B, MESSAGE_TAIL);
+            bench_run(bench);
+            assert_int_equal(bench->nodes[B]->strong.replication.ready, part == 2 && lost == 0);
+            bench_pass(bench, REPEATED_WANT_US);
+        }
+        bench_live(bench, 2, REPEATED_WANT_US);
+        assert_true(shard_reads(bench, B, ONE, value));
+        assert_true(shard_reads(bench, J, TWO, value));
+        bench_free(bench);
+    }
+}
+
+TEST(test_failover__a_tail_has_no_parts_during_a_rolling_upgrade)
+{
+    char value[LARGE_VALUE_BYTES + 1] = {0};
+    memset(value, 'v', LARGE_VALUE_BYTES);
+    struct strong_bench *bench = unite_two_tails(value, (size_t)3 * LARGE_VALUE_BYTES, LEVEL_0_7);
+    bench_run(bench);
+    assert_true(shard_reads(bench, B, ONE, value));
+    assert_true(shard_reads(bench, J, TWO, value));
+    bench_free(bench);
 }
 
 // Only P has the transaction. A write beside it would join half of it when P returns.

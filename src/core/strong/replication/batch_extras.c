@@ -6,6 +6,8 @@
 // Searches that find nothing may together read the receipts this many times.
 enum { FAILED_SEARCHES_MAX = 4 };
 
+enum extras_form { EXTRAS_PLAIN, EXTRAS_WITH_EVENTS, EXTRAS_WITH_PART };
+
 static const uint8_t marker[8];
 
 static const struct txn_write *write_of(const struct list *link)
@@ -64,6 +66,13 @@ static bool append_steps(struct buf *out, struct slice receipts, struct entry_ra
     return has_references;
 }
 
+static enum extras_form extras_form_of(const struct batch_extras *extras)
+{
+    if (!extras->has_events)
+        return EXTRAS_PLAIN;
+    return extras->part.first > 0 || extras->part.next > 0 ? EXTRAS_WITH_PART : EXTRAS_WITH_EVENTS;
+}
+
 struct slice batch_extras_encode(const struct batch_extras *extras, struct entry_range writes,
                                  size_t bytes_min, struct buf *out)
 {
@@ -71,7 +80,12 @@ struct slice batch_extras_encode(const struct batch_extras *extras, struct entry
     if (!extras->has_events && extras->receipts.length < bytes_min)
         return extras->receipts;
     buf_append(out, marker, sizeof marker);
-    buf_append_u8(out, extras->has_events);
+    enum extras_form form = extras_form_of(extras);
+    buf_append_u8(out, (uint8_t)form);
+    if (form == EXTRAS_WITH_PART) {
+        buf_append_varint(out, extras->part.first);
+        buf_append_varint(out, extras->part.next);
+    }
     if (extras->has_events)
         buf_append_counted(out, extras->events);
     bool has_references = append_steps(out, extras->receipts, writes, bytes_min);
@@ -106,7 +120,12 @@ bool batch_extras_decode(struct slice field, struct entry_range writes, struct b
     buf_init(&out->memory, MEMBER_MESSAGE_BYTES_MAX);
     if (!slice_equal(cursor_bytes(&in, sizeof marker), slice_of(marker, sizeof marker)))
         return true;
-    out->has_events = cursor_varint_max(&in, 1) == 1;
+    uint64_t form = cursor_varint_max(&in, EXTRAS_WITH_PART);
+    if (form == EXTRAS_WITH_PART) {
+        out->part.first = (uint32_t)cursor_varint_max(&in, UINT32_MAX);
+        out->part.next = (uint32_t)cursor_varint_max(&in, UINT32_MAX);
+    }
+    out->has_events = form != EXTRAS_PLAIN;
     if (out->has_events)
         out->events = cursor_counted(&in);
     read_steps(&in, writes, out);

@@ -1,17 +1,28 @@
 // The field `receipts` of BATCH and TAIL, which can hold more than receipts.
 //
-//   field:  receipt... | 0 (8 bytes), has events (1 byte), [events], step...
+//   field:  receipt... | 0 (8 bytes), form (1 byte), [part], [events], step...
+//   part:   first, next
 //   step:   bytes, record
 //
 // No receipt begins with 8 zeros. `events` is a length-prefixed log (notifications.h). The steps
 // yield the receipts: each appends its length-prefixed bytes, and then the value of the message's
 // write number `record`, unless that is 0. GETEX therefore sends no long string at all (rule 69).
+//
+// The form is 0 without events, 1 with events, and 2 with a part and events (from LEVEL_0_8 on).
 #ifndef BRUSIO_CORE_STRONG_REPLICATION_BATCH_EXTRAS_H
 #define BRUSIO_CORE_STRONG_REPLICATION_BATCH_EXTRAS_H
 
 #include "core/strong/storage/tail.h"
 
+// The shards that a TAIL covers, by their positions in the sender's list (rule 18). A zeroed struct
+// covers all of them.
+struct tail_part {
+    uint32_t first;
+    uint32_t next; // where the following part begins; the last part wraps around to position 0
+};
+
 struct batch_extras {
+    struct tail_part part; // is only encoded together with events
     // If false, the receiver derives the events from the message's writes.
     bool has_events;
     struct slice events;

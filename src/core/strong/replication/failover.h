@@ -5,6 +5,9 @@
 // In a takeover, the primary asks every other live replica for its uncommitted records and its
 // stored replies. It merges each answer atomically, and keeps the greater version of each key. It
 // then replicates the merged records as batch 1 of the new epoch.
+//
+// A large answer consists of parts with whole shards. The replica answers each request with its
+// next part, and starts over after the last one, so a lost part needs no message of its own.
 #ifndef BRUSIO_CORE_STRONG_REPLICATION_FAILOVER_H
 #define BRUSIO_CORE_STRONG_REPLICATION_FAILOVER_H
 
