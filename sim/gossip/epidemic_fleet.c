@@ -13,13 +13,16 @@ enum {
     SYNC_ATTEMPTS = 100,
     FAULT_DAYS = 20,
     SNAPSHOT_DAY = 1, // of these
-    RESTORE_DAY = 11
+    RESTORE_DAY = 11,
+    ABRIDGED_ROUNDS_MAX = 60,
+    SETTLING_DAYS = 3 * FLEET_WEEK_DAYS // garbage collection catches up before the last day
 };
 
 struct fleet {
     struct epidemic_world world;
     struct fleet_costs sums;
     struct buf cursor;
+    uint32_t rounds;                // how often each van has started
     struct store_sim *snapshots[2]; // both of the first van
 };
 
@@ -55,7 +58,8 @@ static void start_member(struct epidemic_world *world, uint32_t index)
     epidemic_peer_after_step(&world->peers[index]);
 }
 
-static struct dot write_offline(struct epidemic_peer *van)
+// Writes once for each day, under a new origin each time. Returns the last dot.
+static struct dot write_offline(struct epidemic_peer *van, uint32_t days)
 {
     char key[EPIDEMIC_KEY_BYTES];
     const struct request put = {.kind = REQUEST_PUT,
@@ -65,17 +69,21 @@ static struct dot write_offline(struct epidemic_peer *van)
     van->offline = 1;
     epidemic_peer_start(van);
     epidemic_peer_request(van, &put, EPIDEMIC_WORLD_BUNDLE_HANDLE);
+    for (uint32_t day = 1; day < days; day++) {
+        space_of_peer(van)->origin = 0; // as after a start
+        epidemic_peer_request(van, &put, EPIDEMIC_WORLD_BUNDLE_HANDLE);
+    }
     van->offline = 0;
     return (struct dot){space_of_peer(van)->origin, space_of_peer(van)->next - 1};
 }
 
-static void run_van(struct epidemic_world *world, struct epidemic_peer *van)
+static void run_van(struct epidemic_world *world, struct epidemic_peer *van, uint32_t days)
 {
     const struct epidemic_peer *primary = epidemic_world_primary_of(world);
     const struct request exchange = {.kind = REQUEST_EXCHANGE,
                                      .keyspace = EPIDEMIC_WORLD_KEYSPACE,
                                      .bundle.since = primary->store_id};
-    struct dot dot = write_offline(van);
+    struct dot dot = write_offline(van, days);
     if (knowledge_has(&space_of_peer(primary)->known, dot))
         epidemic_world_violation(world, "peer %" PRIu32 " has reused a dot", van->index);
     epidemic_peer_meet(van, primary, true);
@@ -132,28 +140,43 @@ static void inject_faults(struct fleet *fleet)
     start_member(world, member);
 }
 
-static void run_day(struct fleet *fleet, uint32_t day)
+// Each van starts once, and makes the writes of `days` days.
+static void run_fleet_round(struct fleet *fleet, uint32_t days)
 {
     struct epidemic_world *world = &fleet->world;
-    if (day % FAULT_DAYS == RESTORE_DAY)
+    uint32_t fault_day = fleet->rounds++ % FAULT_DAYS;
+    if (fault_day == RESTORE_DAY)
         inject_faults(fleet);
     for (uint32_t i = MEMBERS; i < world->peer_count; i++) {
-        run_van(world, &world->peers[i]);
-        for (unsigned j = 0; j < 2 && i == MEMBERS && day % FAULT_DAYS == SNAPSHOT_DAY; j++)
+        run_van(world, &world->peers[i], days);
+        for (unsigned j = 0; j < 2 && i == MEMBERS && fault_day == SNAPSHOT_DAY; j++)
             fleet->snapshots[j] = epidemic_peer_copy_disk(&world->peers[i]);
         epidemic_peer_crash(&world->peers[i]);
         follow_changes(fleet, space_of_peer(&world->peers[i % MEMBERS]));
     }
 }
 
-// Runs the days from `first` until before `end`.
-static struct fleet_costs run_days(struct fleet *fleet, uint32_t first, uint32_t end)
+// Spreads the days evenly over the rounds.
+static void run_days(struct fleet *fleet, uint32_t days, uint32_t rounds)
 {
-    uint64_t syncs = (uint64_t)(end - first) * (fleet->world.peer_count - MEMBERS);
+    for (uint32_t i = 0; i < rounds && fleet->world.violation == NULL; i++)
+        run_fleet_round(fleet, days * (i + 1) / rounds - days * i / rounds);
+}
+
+static void run_unmeasured_days(struct fleet *fleet, uint32_t days)
+{
+    uint32_t settling = days < SETTLING_DAYS ? days : SETTLING_DAYS;
+    uint32_t abridged = days - settling;
+    run_days(fleet, abridged, abridged < ABRIDGED_ROUNDS_MAX ? abridged : ABRIDGED_ROUNDS_MAX);
+    run_days(fleet, settling, settling);
+}
+
+static struct fleet_costs measure_days(struct fleet *fleet, uint32_t days)
+{
+    uint64_t syncs = (uint64_t)days * (fleet->world.peer_count - MEMBERS);
     CHECK(syncs > 0);
     fleet->sums = (struct fleet_costs){0};
-    for (uint32_t day = first; day < end && fleet->world.violation == NULL; day++)
-        run_day(fleet, day);
+    run_days(fleet, days, days);
     return (struct fleet_costs){fleet->sums.sync_bytes / syncs, fleet->sums.write_bytes / syncs,
                                 fleet->sums.cursor_bytes / syncs};
 }
@@ -190,9 +213,9 @@ void epidemic_fleet_run(const struct fleet_setting *setting, struct fleet_result
     buf_init(&fleet.cursor, SIZE_MAX / 2);
     init_world(&fleet.world, setting);
     net_sim_set_watch(fleet.world.net, count_message, &fleet.sums);
-    out->first_week = run_days(&fleet, 0, FLEET_WEEK_DAYS);
-    (void)run_days(&fleet, FLEET_WEEK_DAYS, setting->days - 1);
-    out->last_day = run_days(&fleet, setting->days - 1, setting->days);
+    out->first_week = measure_days(&fleet, FLEET_WEEK_DAYS);
+    run_unmeasured_days(&fleet, setting->days - FLEET_WEEK_DAYS - 1);
+    out->last_day = measure_days(&fleet, 1);
     out->origins = knowledge_origins(&space_of_peer(&fleet.world.peers[0])->known);
     snprintf(out->violation, sizeof out->violation, "%s", fleet.world.violation_text);
     for (unsigned i = 0; i < 2; i++)

@@ -4,6 +4,10 @@
 // follows the changes on alternating members. Every 20 days, one van is restored from a snapshot,
 // another gets a copy of a disk, and a member crashes. A simulated day is only as long as its
 // syncs, and the retention is seven such days.
+//
+// A start loads all origins, so daily starts would take quadratic time. Between the first week and
+// the last three, each van therefore starts at most 60 times. One start then stands for several
+// days: it writes under one new origin for each, and counts as one day for faults and retention.
 #ifndef BRUSIO_SIM_GOSSIP_EPIDEMIC_FLEET_H
 #define BRUSIO_SIM_GOSSIP_EPIDEMIC_FLEET_H
 
