@@ -146,6 +146,9 @@ static bool message_is_spared(unsigned kind)
     if (kind == MESSAGE_PUBSUB_QUERY || kind == MESSAGE_PUBSUB_ANSWER ||
         message_owner(kind) == OWNER_SUBSCRIBERS)
         return true;
+    // Only the Redis front delivers pops.
+    if (kind == MESSAGE_DELIVERY_NOTES)
+        return true;
     // These follow a pause with a forwarded write, which is rare here and common with `workers`.
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)
         return true;
