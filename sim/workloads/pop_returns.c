@@ -29,6 +29,7 @@ static const struct lost_pop {
     const char *final;
 } lost_pops[] = {
     {"del pr-order;rpush pr-order a b c", "lpop pr-order 2", "lpos pr-order b", "$-1", ":1"},
+    {"del pr-each;rpush pr-each a b c", "rpop pr-each;rpop pr-each", "llen pr-each", ":1", ":3"},
     {"del pr-type;rpush pr-type a", "rpop pr-type;set pr-type a", "type pr-type", "+string",
      "+string"},
     {"del pr-score;zadd pr-score 1 a 2 b", "zpopmin pr-score 2;zadd pr-score 5 a",

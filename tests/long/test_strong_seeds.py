@@ -156,7 +156,7 @@ class Jobs(seeds.SeedsTest):
 
     @seeds.needs_mutants
     def test_a_combined_or_flushed_pending_pop_is_found(self) -> None:
-        self.assert_found("separate-pops", "job-", "--with", "redelivery")
+        self.assert_found("separate-pops", "pr-each", "--with", "redelivery")
         self.assert_found("flush-pops", "pr-flush", "--with", "redelivery,one-primary")
 
     def test_removals_and_stops_of_all_nodes_repeat_no_job(self) -> None:
