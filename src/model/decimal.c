@@ -1,9 +1,11 @@
 #include "model/decimal.h"
 
 enum { FRACTION = 17, DIGITS = DECIMAL_WHOLE_MAX + FRACTION, EXPONENT_MOST = 10000 };
+enum { UNITS = DECIMAL_WHOLE_MAX - 1 }; // the index of the last digit before the decimal point
 
 struct decimal {
     bool is_negative;
+    unsigned first;         // the digits before this one are zeros
     uint8_t digits[DIGITS]; // the last FRACTION digits follow the decimal point
 };
 
@@ -42,7 +44,7 @@ static bool decimal_read(struct slice text, struct decimal *out)
 {
     size_t first = 0;
     int exponent = 0;
-    *out = (struct decimal){.is_negative = take_sign(text, &first)};
+    *out = (struct decimal){.is_negative = take_sign(text, &first), .first = UNITS};
     size_t point = first;
     while (is_digit(text, point))
         point++;
@@ -54,6 +56,8 @@ static bool decimal_read(struct slice text, struct decimal *out)
         return false;
     // The index in out->digits at which the text's first digit belongs. It may be out of range.
     long at = DECIMAL_WHOLE_MAX - (long)(point - first) - exponent;
+    if (at < UNITS)
+        out->first = at > 0 ? (unsigned)at : 0;
     for (size_t i = first; i < end; i++) {
         if (i == point)
             continue;
@@ -70,7 +74,9 @@ static bool decimal_read(struct slice text, struct decimal *out)
 static bool combine(struct decimal *decimal, const struct decimal *other, int sign)
 {
     int carried = 0;
-    for (unsigned i = DIGITS; i-- > 0;) {
+    unsigned first = decimal->first < other->first ? decimal->first : other->first;
+    decimal->first = first > 0 ? first - 1 : 0; // a carry can add a digit
+    for (unsigned i = DIGITS; i-- > decimal->first;) {
         int digit = decimal->digits[i] + sign * other->digits[i] + carried;
         carried = digit > 9 ? 1 : digit < 0 ? -1 : 0;
         decimal->digits[i] = (uint8_t)(digit - 10 * carried);
@@ -80,14 +86,13 @@ static bool combine(struct decimal *decimal, const struct decimal *other, int si
 
 static void decimal_write(const struct decimal *decimal, struct buf *out)
 {
-    unsigned first = 0;
+    unsigned first = decimal->first;
     unsigned end = DIGITS;
-    while (first < DECIMAL_WHOLE_MAX - 1 && decimal->digits[first] == 0)
+    while (first < UNITS && decimal->digits[first] == 0)
         first++;
     while (end > DECIMAL_WHOLE_MAX && decimal->digits[end - 1] == 0)
         end--;
-    bool is_zero =
-        first == DECIMAL_WHOLE_MAX - 1 && end == DECIMAL_WHOLE_MAX && decimal->digits[first] == 0;
+    bool is_zero = first == UNITS && end == DECIMAL_WHOLE_MAX && decimal->digits[first] == 0;
     if (decimal->is_negative && !is_zero)
         buf_append_u8(out, '-');
     for (unsigned i = first; i < end; i++) {
