@@ -26,20 +26,24 @@ static enum edge edge_of(const struct tree_cursor *cursor)
     return is_last ? EDGE_LAST : is_first ? EDGE_FIRST : EDGE_NONE;
 }
 
-static bool is_overfull(const struct pager *pager, size_t size, unsigned count)
+// A root stays small, because every change to the collection rewrites it.
+static bool is_overfull(const struct tree *tree, unsigned level, size_t size, unsigned count)
 {
-    unsigned entries_max = pager->txn->page_entries_max;
-    return size > PAGE_SPLIT_BYTES || (entries_max != 0 && count > entries_max);
+    unsigned entries_max = tree->pager->txn->page_entries_max;
+    bool is_large = tree->has_large_leaves && level == 0 && tree->root.level > 0 &&
+                    count <= LARGE_LEAF_ENTRIES_MAX;
+    return size > (is_large ? LARGE_LEAF_SPLIT_BYTES : PAGE_SPLIT_BYTES) ||
+           (entries_max != 0 && count > entries_max);
 }
 
 bool balance_leaf_is_overfull(const struct tree *tree, size_t size, unsigned count)
 {
-    return is_overfull(tree->pager, size, count);
+    return is_overfull(tree, 0, size, count);
 }
 
-static bool balance_is_overfull(const struct pager *pager, const struct page *page)
+static bool balance_is_overfull(const struct tree *tree, const struct page *page)
 {
-    return is_overfull(pager, page_size(page), page->count);
+    return is_overfull(tree, page->level, page_size(page), page->count);
 }
 
 static bool is_underfull(const struct pager *pager, size_t size, unsigned count)
@@ -238,7 +242,7 @@ static bool merge(const struct update *update, const struct tree_step *above, un
     page_draft_copy(&merged, is_left ? page : &sibling, 0, is_left ? page->count : sibling.count);
     copy_rest(pager, is_left ? &sibling : page, 0, right.key, &merged);
     struct page result = page_draft_view(&merged);
-    if (balance_is_overfull(pager, &result))
+    if (balance_is_overfull(update->tree, &result))
         return false;
     if (page->level == 0)
         pager_free_cell(pager, &right.key);
@@ -275,7 +279,7 @@ static bool store_child(const struct update *update, unsigned depth, struct page
     if (update->added < 0 && is_underfull(pager, page_size(&page), page.count) &&
         merge_with_sibling(update, above, &page, parent))
         return true;
-    if (!balance_is_overfull(pager, &page)) {
+    if (!balance_is_overfull(update->tree, &page)) {
         pager_write(pager, reference.child, page_draft_encode(draft));
         update_weights(update, depth, &page);
         return false;
@@ -310,7 +314,7 @@ static void store_root(const struct update *update, struct page_draft *draft,
 {
     struct pager *pager = update->pager;
     struct page page = page_draft_view(draft);
-    if (!update->tree->is_small && balance_is_overfull(pager, &page)) {
+    if (!update->tree->is_small && balance_is_overfull(update->tree, &page)) {
         if (page.level + 1 == PAGE_LEVELS_MAX)
             txn_fail(pager->txn, ERR_TOO_LARGE);
         page_draft_init(spare, page.level + 1);
@@ -369,7 +373,7 @@ bool balance_put_in_place(struct tree_cursor *cursor, const struct entry *entry,
         return false;
     page_edit_init(&edit, &leaf->page, leaf->index, replaces, entry);
     if (tree->is_small ? !tree_fits_small(tree, edit.size, edit.count)
-                       : is_overfull(tree->pager, edit.size, edit.count))
+                       : is_overfull(tree, 0, edit.size, edit.count))
         return false;
     edit_leaf(cursor, &edit);
     return true;

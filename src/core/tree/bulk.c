@@ -380,19 +380,13 @@ static unsigned filter_leaf(struct tree_cursor *cursor, uint64_t limit, bulk_tes
     return removed;
 }
 
-uint64_t bulk_remove_if(struct tree *tree, uint64_t first, uint64_t limit, bulk_test *is_unwanted,
-                        void *context)
+uint64_t bulk_remove_in_leaf(struct tree_cursor *cursor, uint64_t limit, bulk_test *is_unwanted,
+                             void *context)
 {
-    struct tree_cursor cursor;
-    uint64_t total = 0;
-    while (total < limit && tree_at(tree, first, &cursor)) {
-        unsigned examined = search_leaf(&cursor)->page.count - search_leaf(&cursor)->index;
-        unsigned removed = filter_leaf(&cursor, limit - total, is_unwanted, context);
-        first += examined - removed;
-        total += removed;
-        (void)txn_evict(tree->pager->txn, tree->pager->opened);
-    }
-    return total;
+    struct pager *pager = cursor->tree->pager;
+    unsigned removed = filter_leaf(cursor, limit, is_unwanted, context);
+    (void)txn_evict(pager->txn, pager->opened);
+    return removed;
 }
 
 static bool is_next_key(void *context, const struct tree_cursor *at)

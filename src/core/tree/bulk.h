@@ -40,10 +40,11 @@ uint64_t bulk_apply(struct tree *tree, const struct bulk *keys, bulk_action *app
 // TREE_HASHED: removes distinct keys, which must all exist.
 void bulk_remove_keys(struct tree *tree, const struct bulk *keys);
 
-// TREE_LIST and TREE_SORTED: removes up to `limit` entries for which `is_unwanted` returns true,
-// from the rank `first` on. Returns their number. It evicts records like tree_stream.
+// Removes up to `limit` entries for which `is_unwanted` returns true, between a valid cursor and
+// the end of its leaf. Returns their number. It invalidates the cursor, and evicts records like
+// tree_stream.
 typedef bool bulk_test(void *context, const struct tree_cursor *at);
-uint64_t bulk_remove_if(struct tree *tree, uint64_t first, uint64_t limit, bulk_test *is_unwanted,
-                        void *context);
+uint64_t bulk_remove_in_leaf(struct tree_cursor *cursor, uint64_t limit, bulk_test *is_unwanted,
+                             void *context);
 
 #endif

@@ -33,6 +33,8 @@ static void add_tree(struct collection *collection, enum tree_order order)
 {
     struct tree *tree = &collection->trees[collection->tree_count];
     *tree = (struct tree){.pager = &collection->pager, .order = order};
+    tree->has_large_leaves = collection->tree_count == 0 &&
+                             (collection->type == VALUE_LIST || collection->type == VALUE_STREAM);
     tree->is_small = collection->tree_count++ == 0 && order == TREE_HASHED;
     buf_init(&tree->root_bytes, PAGE_BYTES_MAX);
 }

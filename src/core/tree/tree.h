@@ -39,7 +39,8 @@ enum tree_order {
 struct tree {
     struct pager *pager; // borrowed
     enum tree_order order;
-    bool is_small; // a TREE_HASHED tree that is still in insertion order
+    bool is_small;         // a TREE_HASHED tree that is still in insertion order
+    bool has_large_leaves; // see LARGE_LEAF_SPLIT_BYTES
     uint64_t count;
     struct page root;      // a view of `root_bytes`
     struct buf root_bytes; // empty if the tree is empty
@@ -81,6 +82,9 @@ bool tree_previous(struct tree_cursor *cursor);
 // Like tree_next or tree_previous, but walks a tree of any size in constant memory. It may evict
 // (txn_evict) every record that the transaction has read since the collection was opened.
 bool tree_stream(struct tree_cursor *cursor, bool is_backward);
+// TREE_LIST: moves a valid cursor within its leaf, past entries that cannot have `value`. Returns
+// their number.
+unsigned tree_skip_other_values(struct tree_cursor *cursor, bool is_backward, struct slice value);
 // Chooses an entry uniformly at random.
 bool tree_random(struct tree *tree, struct tree_cursor *out);
 

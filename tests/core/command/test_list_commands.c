@@ -37,11 +37,11 @@ COMMAND_TEST(test_list_commands__a_queue_can_drain_on_a_full_disk)
 
 COMMAND_TEST(test_list_commands__ltrim_leaves_most_pages_to_the_garbage_collector)
 {
-    for (int i = 0; i < 3000; i++)
+    for (int i = 0; i < 12000; i++)
         run_line("rpush l %0100d", i);
     size_t pages = fixture.source.counts[RECORD_PAGE];
     size_t before = fixture.source.reads;
-    EXPECT("ltrim l 1500 1501", "+OK");
+    EXPECT("ltrim l 6000 6001", "+OK");
     assert_in_range(fixture.source.reads - before, 1, pages / 3);
     EXPECT("llen l", ":2");
     assert_null(verify_collections(memory_source_begin(&fixture.source)));
@@ -56,4 +56,25 @@ COMMAND_TEST(test_list_commands__a_move_between_slots_changes_nothing)
     fixture.source.txn.setting.slot = slot_of_key(slice_of_text("a"));
     EXPECT("lmove a b left left", "-CROSSSLOT...");
     EXPECT("lmove a {a}b left left", "1");
+}
+
+COMMAND_TEST(test_list_commands__searches_cross_leaves_and_respect_their_limits)
+{
+    // Every element ends like the wanted one, which is at 0, 700, 1400 and so on.
+    for (unsigned i = 0; i < 3000; i++)
+        (void)run_line("rpush k %03u-job", i % 700);
+    EXPECT("lpos k 000-job count 0", "[:0, :700, :1400, :2100, :2800]");
+    EXPECT("lpos k 000-job rank -2 count 2", "[:2100, :1400]");
+    EXPECT("lpos k 000-job rank 2 maxlen 700", "nil");
+    EXPECT("lpos k 000-job rank 2 maxlen 701", ":700");
+    EXPECT("lpos k 000-job rank -1 maxlen 199", "nil");
+    EXPECT("lpos k 000-job rank -1 maxlen 200", ":2800");
+    EXPECT("lpos k 0-job", "nil");
+    EXPECT("linsert k before 699-job ''", ":3001");
+    EXPECT("lpos k ''", ":699");
+    EXPECT("lrem k -2 000-job", ":2");
+    EXPECT("lrem k 1 000-job", ":1");
+    EXPECT("lpos k 000-job count 0", "[:700, :1400]");
+    EXPECT("lrem k 0 001-job", ":5");
+    EXPECT("llen k", ":2993");
 }

@@ -42,6 +42,22 @@ static bool is_odd(void *context, const struct tree_cursor *at)
     return tree_value(at).bytes[tree_value_length(at) - 1] % 2 == 1;
 }
 
+// Filters each leaf of a list from the rank `first` on.
+static uint64_t remove_if(struct tree *list, uint64_t first, uint64_t limit, bulk_test *is_unwanted,
+                          void *context)
+{
+    struct tree_cursor at;
+    uint64_t total = 0;
+    while (total < limit && tree_at(list, first, &at)) {
+        const struct tree_step *leaf = &at.path[at.height - 1];
+        uint64_t examined = leaf->page.count - leaf->index;
+        uint64_t removed = bulk_remove_in_leaf(&at, limit - total, is_unwanted, context);
+        first += examined - removed;
+        total += removed;
+    }
+    return total;
+}
+
 static void check_list(size_t count)
 {
     struct bulk values = {count, NULL, bulk_slice_at, elements};
@@ -52,14 +68,14 @@ static void check_list(size_t count)
     bulk_push(list, &values, false);
     close_and_verify();
     list = fixture_open(&source, "k", VALUE_LIST, &opened);
-    assert_int_equal(bulk_remove_if(list, count, UINT64_MAX, is_odd, NULL), count / 2);
+    assert_int_equal(remove_if(list, count, UINT64_MAX, is_odd, NULL), count / 2);
     assert_int_equal(tree_count(list), count + even);
     for (size_t i = 0; i < count + even; i++) {
         assert_true(tree_at(list, i, &at));
         assert_true(
             slice_equal(tree_value(&at), elements[i < count ? count - 1 - i : 2 * (i - count)]));
     }
-    assert_int_equal(bulk_remove_if(list, 0, 2, is_odd, NULL), count < 4 ? count / 2 : 2);
+    assert_int_equal(remove_if(list, 0, 2, is_odd, NULL), count < 4 ? count / 2 : 2);
     close_and_verify();
 }
 
@@ -244,7 +260,7 @@ TEST(test_bulk__searches_a_long_list_in_constant_memory)
     for (bool more = tree_last(list, &at); more; more = tree_stream(&at, true))
         assert_true(has_index(&(size_t){--index}, &at));
     assert_int_equal(index, 0);
-    assert_int_equal(bulk_remove_if(list, 0, UINT64_MAX, has_index, &(size_t){1990}), 1);
+    assert_int_equal(remove_if(list, 0, UINT64_MAX, has_index, &(size_t){1990}), 1);
     close_and_verify();
     memory_source_release(&source);
 }

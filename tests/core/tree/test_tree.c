@@ -86,10 +86,33 @@ TREE_TEST(test_tree__a_small_collection_is_one_record_in_insertion_order)
 
 TREE_TEST(test_tree__a_queue_fills_its_pages)
 {
-    enum { ENTRY_BYTES = sizeof "element-000000" - 1 + 4 };
     fill("list", VALUE_LIST, 0, LARGE);
-    assert_in_range(source.counts[RECORD_PAGE], 1,
-                    LARGE * ENTRY_BYTES / PAGE_SPLIT_BYTES * 21 / 20);
+    assert_in_range(source.counts[RECORD_PAGE], 1, LARGE / LARGE_LEAF_ENTRIES_MAX * 21 / 20);
+}
+
+// A member of an older release splits every leaf at PAGE_SPLIT_BYTES, and can be the next primary.
+TREE_TEST(test_tree__members_with_different_leaf_sizes_can_take_turns)
+{
+    enum { START = 3000, STEPS = 600, REMOVED_MAX = 30 };
+    struct tree_cursor at;
+    fill("list", VALUE_LIST, 0, START);
+    uint64_t count = START;
+    for (unsigned step = 0; step < STEPS; step++) {
+        struct tree *list = fixture_open(&source, "list", VALUE_LIST, &opened);
+        const uint64_t ranks[] = {0, count, rng_below(&source.rng, count)};
+        uint64_t rank = ranks[rng_below(&source.rng, 3)];
+        list->has_large_leaves = step % 2 == 0;
+        tree_insert(list, rank, text_of(step));
+        assert_true(tree_at(list, rank, &at));
+        assert_int_equal(number_of(tree_value(&at)), step);
+        uint64_t removed = count > REMOVED_MAX ? rng_below(&source.rng, REMOVED_MAX) : 0;
+        tree_remove_range(list, rng_below(&source.rng, count - removed), removed);
+        count += 1 - removed;
+        assert_int_equal(tree_count(list), count);
+        close_and_commit();
+        if (step % 20 == 0)
+            fixture_verify(&source);
+    }
 }
 
 TREE_TEST(test_tree__most_writes_to_a_large_set_change_one_leaf_and_the_head)
