@@ -6,6 +6,8 @@
 #include <stdlib.h>
 
 enum { FIRST_CAPACITY = 16 };
+// This many buckets stay in the CPU's cache without a prefetch.
+enum { CACHED_BUCKETS_MAX = 4096 };
 
 // The hash saves reading the item, which is usually a cache miss.
 struct slices_bucket {
@@ -27,6 +29,11 @@ void slices_append(struct slices *slices, struct slice item)
         slices->items = memory_resize(slices->items, slices->capacity * sizeof *slices->items);
     }
     slices->items[slices->count++] = item;
+}
+
+static uint32_t hash_of_item(const struct slices *slices, struct slice item)
+{
+    return (uint32_t)hash64(item, slices->seed);
 }
 
 // Returns the bucket that refers to `item`, or the free bucket where it belongs.
@@ -59,15 +66,22 @@ static void grow_buckets(struct slices *slices)
     slices->bucket_count = count;
 }
 
+void slices_prefetch(const struct slices *slices, struct slice item)
+{
+    if (slices->bucket_count > CACHED_BUCKETS_MAX)
+        __builtin_prefetch(
+            &slices->buckets[hash_of_item(slices, item) & (slices->bucket_count - 1)]);
+}
+
 bool slices_contain(const struct slices *slices, struct slice item)
 {
     return slices->count > 0 &&
-           find_bucket(slices, item, (uint32_t)hash64(item, slices->seed))->position != 0;
+           find_bucket(slices, item, hash_of_item(slices, item))->position != 0;
 }
 
 bool slices_add(struct slices *slices, struct slice item)
 {
-    uint32_t hash = (uint32_t)hash64(item, slices->seed);
+    uint32_t hash = hash_of_item(slices, item);
     if (2 * slices->count >= slices->bucket_count)
         grow_buckets(slices);
     struct slices_bucket *bucket = find_bucket(slices, item, hash);

@@ -23,5 +23,7 @@ void slices_append(struct slices *slices, struct slice item);
 bool slices_contain(const struct slices *slices, struct slice item);
 // Returns false if the set already contains the item.
 bool slices_add(struct slices *slices, struct slice item);
+// Starts to load the memory that those two functions will read for the item.
+void slices_prefetch(const struct slices *slices, struct slice item);
 
 #endif

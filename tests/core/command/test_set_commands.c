@@ -84,3 +84,17 @@ COMMAND_TEST(test_set_commands__large_sets_count_each_member_once)
     EXPECT("sintercard 2 twos threes", ":0");
     assert_null(verify_collections(memory_source_begin(&fixture.source)));
 }
+
+COMMAND_TEST(test_set_commands__the_smallest_operand_may_be_anywhere_in_an_intersection)
+{
+    for (int i = 0; i < 1200; i++) {
+        (void)run_line("sadd all m%d", i);
+        (void)run_line("sadd %s m%d", i % 2 == 0 ? "even" : "odd", i);
+        (void)run_line("sadd %s m%d", i % 3 == 0 ? "thirds" : "others", i);
+    }
+    EXPECT("sintercard 3 thirds even all", ":200");
+    EXPECT("sintercard 3 even thirds all", ":200");
+    EXPECT("sintercard 3 all even thirds", ":200");
+    EXPECT("sintercard 1 thirds", ":400");
+    EXPECT("sdiffstore rest all even thirds", ":400");
+}

@@ -148,3 +148,18 @@ COMMAND_TEST(test_stream_commands__xread_plus_returns_the_last_entry)
     EXPECT("xgroup create s g 0", "+OK");
     EXPECT("xreadgroup group g c streams s +", "-ERR The + ID is meaningless...");
 }
+
+COMMAND_TEST(test_stream_commands__xautoclaim_counts_busy_entries_as_attempts)
+{
+    set_clock(1000000);
+    for (int i = 1; i <= 30; i++)
+        (void)run_line("xadd s %d-0 f v", i);
+    EXPECT("xgroup create s g 0", "+OK");
+    (void)run_line("xreadgroup group g first streams s >");
+    EXPECT("xack s g 3-0 4-0", ":2");
+    EXPECT("xautoclaim s g second 500 0 count 1 justid", "[13-0, [], []]");
+    EXPECT("xdel s 15-0", ":1");
+    EXPECT("xclaim s g first 0 20-0 idle 600 justid", "[20-0]");
+    EXPECT("xautoclaim s g second 500 0 count 2 justid", "[21-0, [20-0], [15-0]]");
+    EXPECT("xautoclaim s g second 500 21-0 count 1 justid", "[0-0, [], []]");
+}
