@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-enum { BUCKETS_FIRST = 16 };
+enum { BUCKETS_FIRST = 16, SPARSE_BUCKETS_PER_NODE = 16 };
 
 void table_init(struct table *table)
 {
@@ -33,10 +33,10 @@ struct table_node *table_find(const struct table *table, uint64_t hash, table_ma
     return node;
 }
 
-static void grow(struct table *table)
+static void rehash(struct table *table, size_t bucket_count)
 {
     struct table old = *table;
-    table->bucket_count = old.bucket_count > 0 ? old.bucket_count * 2 : BUCKETS_FIRST;
+    table->bucket_count = bucket_count;
     table->buckets = memory_zeroed(table->bucket_count, sizeof(struct table_node *));
     for (size_t i = 0; i < old.bucket_count; i++) {
         struct table_node *next;
@@ -53,7 +53,7 @@ static void grow(struct table *table)
 void table_add(struct table *table, struct table_node *node, uint64_t hash)
 {
     if (table->count >= table->bucket_count)
-        grow(table);
+        rehash(table, table->bucket_count > 0 ? table->bucket_count * 2 : BUCKETS_FIRST);
     struct table_node **bucket = bucket_of(table, hash);
     node->hash = hash;
     node->next = *bucket;
@@ -74,6 +74,15 @@ void table_remove(struct table *table, struct table_node *node)
     table->count--;
 }
 
+void table_shrink(struct table *table, size_t buckets_kept)
+{
+    size_t bucket_count = table->bucket_count;
+    while (bucket_count > buckets_kept && table->count < bucket_count / SPARSE_BUCKETS_PER_NODE)
+        bucket_count /= 2;
+    if (bucket_count < table->bucket_count)
+        rehash(table, bucket_count);
+}
+
 static struct table_node *first_from(const struct table *table, size_t bucket)
 {
     for (; bucket < table->bucket_count; bucket++)
@@ -84,7 +93,7 @@ static struct table_node *first_from(const struct table *table, size_t bucket)
 
 struct table_node *table_first(const struct table *table)
 {
-    return first_from(table, 0);
+    return table->count > 0 ? first_from(table, 0) : NULL;
 }
 
 struct table_node *table_next(const struct table *table, const struct table_node *node)

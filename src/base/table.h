@@ -38,6 +38,10 @@ void table_add(struct table *table, struct table_node *node, uint64_t hash);
 // `node` must be in this table.
 void table_remove(struct table *table, struct table_node *node);
 
+// Frees buckets if nearly all are empty, but leaves `buckets_kept`, a power of two. It must not be
+// called during an iteration.
+void table_shrink(struct table *table, size_t buckets_kept);
+
 // Any first node, or NULL; table_next goes on from a node. Removing a node that was passed is
 // allowed, adding one is not.
 struct table_node *table_first(const struct table *table);

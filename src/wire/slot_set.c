@@ -5,25 +5,45 @@ void slot_set_clear(struct slot_set *set)
     memset(set, 0, sizeof *set);
 }
 
-// Most sets are sparse, and without a POPCNT instruction each count is a call.
+// Most sets are sparse or full, and without a POPCNT instruction each count is a call.
 unsigned slot_set_count(const struct slot_set *set)
 {
     unsigned count = 0;
-    for (unsigned i = 0; i < SLOTS / 64; i++)
-        if (set->words[i] != 0)
+    for (unsigned i = 0; i < SLOTS / 64; i++) {
+        if (set->words[i] == UINT64_MAX)
+            count += 64;
+        else if (set->words[i] != 0)
             count += (unsigned)__builtin_popcountll(set->words[i]);
+    }
     return count;
+}
+
+// Returns the lowest slot from `from` on whose membership is `is_member`, or SLOTS.
+static unsigned find_slot(const struct slot_set *set, unsigned from, bool is_member)
+{
+    const uint64_t inversion = is_member ? 0 : UINT64_MAX;
+    unsigned word = from / 64;
+    if (from >= SLOTS)
+        return SLOTS;
+    uint64_t bits = (set->words[word] ^ inversion) & UINT64_MAX << (from % 64);
+    while (bits == 0 && ++word < SLOTS / 64)
+        bits = set->words[word] ^ inversion;
+    return bits != 0 ? word * 64 + (unsigned)__builtin_ctzll(bits) : SLOTS;
 }
 
 unsigned slot_set_next(const struct slot_set *set, unsigned from)
 {
-    unsigned word = from / 64;
-    if (from >= SLOTS)
-        return SLOTS;
-    uint64_t bits = set->words[word] & ~UINT64_C(0) << (from % 64);
-    while (bits == 0 && ++word < SLOTS / 64)
-        bits = set->words[word];
-    return bits != 0 ? word * 64 + (unsigned)__builtin_ctzll(bits) : SLOTS;
+    return find_slot(set, from, true);
+}
+
+void slot_set_add_range(struct slot_set *set, unsigned first, unsigned end)
+{
+    for (; first < end && first % 64 != 0; first++)
+        slot_set_add(set, first);
+    for (; end > first && end % 64 != 0; end--)
+        slot_set_add(set, end - 1);
+    if (first < end)
+        memset(set->words + first / 64, UINT8_MAX, (end - first) / 8);
 }
 
 void slot_set_fill(struct slot_set *set)
@@ -65,9 +85,7 @@ void slot_set_subtract(struct slot_set *set, const struct slot_set *other)
 
 static unsigned run_end(const struct slot_set *set, unsigned slot)
 {
-    while (slot < SLOTS && slot_set_has(set, slot))
-        slot++;
-    return slot;
+    return find_slot(set, slot, false);
 }
 
 void slot_set_encode(struct buf *out, const struct slot_set *set)
@@ -103,7 +121,8 @@ void slot_set_decode(struct cursor *in, struct slot_set *out)
         if ((is_long && length < 2) || slot > SLOTS || length > SLOTS - slot ||
             (run > 0 && gap == 0))
             in->failed = true;
-        for (; length > 0 && !in->failed; length--)
-            slot_set_add(out, slot++);
+        if (!in->failed)
+            slot_set_add_range(out, slot, slot + length);
+        slot += length;
     }
 }

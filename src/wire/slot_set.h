@@ -45,6 +45,8 @@ static inline void slot_set_put(struct slot_set *set, unsigned slot, bool is_mem
         slot_set_remove(set, slot);
 }
 
+// Adds the slots with first <= slot < end.
+void slot_set_add_range(struct slot_set *set, unsigned first, unsigned end);
 void slot_set_fill(struct slot_set *set);
 bool slot_set_is_empty(const struct slot_set *set);
 bool slot_set_overlaps(const struct slot_set *set, const struct slot_set *other);

@@ -127,3 +127,24 @@ TEST(test_table__spreads_numbers_that_differ_only_in_high_bits)
             assert_true(++chains[table_hash_number(number << shift) % COUNT] <= CHAIN_MAX);
     }
 }
+
+TEST(test_table__shrinks_only_when_nearly_empty_and_keeps_its_nodes)
+{
+    enum { COUNT = 4096, KEPT = 10 };
+    static struct item items[COUNT];
+    struct table table;
+    table_init(&table);
+    for (uint64_t i = 0; i < COUNT; i++) {
+        items[i].key = i;
+        table_add(&table, &items[i].node, hash_of(i));
+    }
+    table_shrink(&table, 256);
+    assert_int_equal(table.bucket_count, COUNT);
+    for (uint64_t i = KEPT; i < COUNT; i++)
+        table_remove(&table, &items[i].node);
+    table_shrink(&table, 256);
+    assert_int_equal(table.bucket_count, 256);
+    for (uint64_t i = 0; i < KEPT; i++)
+        assert_ptr_equal(find(&table, hash_of(i), i), &items[i]);
+    table_release(&table);
+}

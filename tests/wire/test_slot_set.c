@@ -114,3 +114,19 @@ TEST(test_slot_set__refuses_what_no_encoder_wrote)
     assert_true(IS_REFUSED(1, UINT64_MAX));         // no wrapping around
     assert_true(IS_REFUSED(1, 1, UINT64_MAX));
 }
+
+TEST(test_slot_set__adds_ranges_that_begin_and_end_anywhere_in_a_word)
+{
+    const unsigned bounds[] = {0, 1, 63, 64, 65, 127, 128, 200, SLOTS - 1, SLOTS};
+    const size_t count = sizeof bounds / sizeof *bounds;
+    for (size_t first = 0; first < count; first++) {
+        for (size_t end = first; end < count; end++) {
+            slot_set_clear(&set);
+            slot_set_add_range(&set, bounds[first], bounds[end]);
+            for (unsigned slot = 0; slot < SLOTS; slot++)
+                twin[slot] = slot >= bounds[first] && slot < bounds[end];
+            assert_is_twin(&set);
+            assert_comes_back();
+        }
+    }
+}

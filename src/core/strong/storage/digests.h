@@ -43,6 +43,8 @@ struct digests {
     struct slot_set unconfirmed;
     struct slot_states health; // after a restart, every damaged slot is SLOT_REPAIRING
 
+    uint64_t total_bytes; // the sum of the positive `sizes`, which digests_set_size maintains
+
     // The work queues.
     struct slot_set to_check;   // slot_check.h
     struct slot_set to_compare; // repair/comparison.h
@@ -68,6 +70,19 @@ void digests_release(struct storage *storage);
 
 // Must be called before anything is written under a new cluster map.
 void digests_on_map(struct storage *storage);
+
+// The size of a damaged slot can be negative until the slot is repaired. It then counts as 0.
+static inline uint64_t digests_slot_bytes(const struct digests *digests, unsigned slot)
+{
+    return digests->sizes[slot] > 0 ? (uint64_t)digests->sizes[slot] : 0;
+}
+
+static inline void digests_set_size(struct digests *digests, unsigned slot, int64_t size)
+{
+    digests->total_bytes -= digests_slot_bytes(digests, slot);
+    digests->sizes[slot] = size;
+    digests->total_bytes += digests_slot_bytes(digests, slot);
+}
 
 // Marks a slot's stored fields as changed.
 static inline void digests_touch(struct digests *digests, unsigned slot)

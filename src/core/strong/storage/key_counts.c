@@ -29,7 +29,8 @@ struct keyspace_counts {
     bool is_changed;
     bool needs_full_note;
     struct slot_set changed;
-    struct slot_count slots[SLOTS];
+    struct slot_count slots[SLOTS]; // changed only by set_slot_count and reset
+    struct key_count total;         // their sum
 };
 
 static struct keyspace_counts *find_counts(const struct storage *storage, uint32_t keyspace)
@@ -58,6 +59,13 @@ void key_counts_release(struct storage *storage)
 
 // --- counting
 
+static void set_slot_count(struct keyspace_counts *counts, unsigned slot, struct slot_count value)
+{
+    counts->total.keys += (uint64_t)value.keys - counts->slots[slot].keys;
+    counts->total.expiring += (uint64_t)value.expiring - counts->slots[slot].expiring;
+    counts->slots[slot] = value;
+}
+
 // Adds `step`, which is 1 or -1, to the counters of the key's slot. Ignores flushed keys.
 static void count(struct keyspace_counts *counts, struct slice name, struct stamp stamp,
                   uint64_t expiry_ms, int step)
@@ -65,8 +73,10 @@ static void count(struct keyspace_counts *counts, struct slice name, struct stam
     if (stamp.counter < counts->flushed.counter)
         return;
     uint16_t slot = store_key_slot(name);
-    counts->slots[slot].keys += (uint32_t)step;
-    counts->slots[slot].expiring += expiry_ms != 0 ? (uint32_t)step : 0;
+    struct slot_count value = counts->slots[slot];
+    value.keys += (uint32_t)step;
+    value.expiring += expiry_ms != 0 ? (uint32_t)step : 0;
+    set_slot_count(counts, slot, value);
     slot_set_add(&counts->changed, slot);
     counts->is_changed = true;
 }
@@ -80,6 +90,7 @@ static bool is_covered(const struct keyspace_counts *counts, struct slice name)
 static void reset(struct keyspace_counts *counts, struct stamp flushed)
 {
     memset(counts->slots, 0, sizeof counts->slots);
+    counts->total = (struct key_count){0};
     counts->flushed = flushed;
     counts->is_changed = counts->needs_full_note = true;
 }
@@ -164,6 +175,17 @@ static uint64_t uncounted_lost_keys(const struct storage *storage,
     return keys;
 }
 
+static struct key_count sum_slot_counts(const struct keyspace_counts *counts,
+                                        const struct slot_set *slots)
+{
+    struct key_count sum = {0};
+    for (unsigned slot = 0; slot_set_find(slots, &slot); slot++) {
+        sum.keys += counts->slots[slot].keys;
+        sum.expiring += counts->slots[slot].expiring;
+    }
+    return sum;
+}
+
 bool key_counts_sum(const struct storage *storage, uint32_t keyspace, const struct slot_set *slots,
                     struct key_count *out)
 {
@@ -171,12 +193,8 @@ bool key_counts_sum(const struct storage *storage, uint32_t keyspace, const stru
     *out = (struct key_count){0};
     if (counts == NULL || counts->is_counting || counts->needs_recount)
         return false;
-    for (unsigned slot = 0; slot < SLOTS; slot++) {
-        if (slots != NULL && !slot_set_has(slots, slot))
-            continue;
-        out->keys += counts->slots[slot].keys;
-        out->expiring += counts->slots[slot].expiring;
-    }
+    *out = slots == NULL || slot_set_count(slots) == SLOTS ? counts->total
+                                                           : sum_slot_counts(counts, slots);
     out->keys += uncounted_lost_keys(storage, counts, slots);
     return true;
 }
@@ -219,7 +237,7 @@ void key_counts_correct(struct storage *storage, const struct tally *tally)
         if (counts->slots[slot].keys == found->keys &&
             counts->slots[slot].expiring == found->expiring)
             continue;
-        counts->slots[slot] = (struct slot_count){found->keys, found->expiring};
+        set_slot_count(counts, slot, (struct slot_count){found->keys, found->expiring});
         slot_set_add(&counts->changed, slot);
         counts->is_changed = true;
         integrity_report(&storage->integrity, INTEGRITY_REWRITTEN, tally->keyspace, slot);
@@ -373,9 +391,10 @@ static bool load_count_note(void *context, struct slice name, struct slice value
     if (counts->is_counting)
         table_scan_seek(&counts->scan.scan, next);
     while (cursor_left(&in) > 0) {
-        struct slot_count *slot = &counts->slots[cursor_varint_max(&in, SLOTS - 1)];
-        slot->keys = (uint32_t)cursor_varint_max(&in, UINT32_MAX);
-        slot->expiring = (uint32_t)cursor_varint_max(&in, UINT32_MAX);
+        unsigned slot = (unsigned)cursor_varint_max(&in, SLOTS - 1);
+        struct slot_count loaded = {.keys = (uint32_t)cursor_varint_max(&in, UINT32_MAX)};
+        loaded.expiring = (uint32_t)cursor_varint_max(&in, UINT32_MAX);
+        set_slot_count(counts, slot, loaded);
     }
     if (in.failed) {
         counts->needs_recount = true;

@@ -37,7 +37,7 @@ static void judge(struct storage *storage, struct digests *digests, unsigned slo
     // sum would include any damage, so it counts only after another replica has confirmed it.
     if (slot >= digests->built || (!matches && slot_health_replaces_digest(health))) {
         digests->sums[slot] = found->sum;
-        digests->sizes[slot] = found->size;
+        digests_set_size(digests, slot, found->size);
         digests_unconfirm(digests, slot);
         storage->needs_comparison = true;
         matches = true;

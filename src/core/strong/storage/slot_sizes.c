@@ -4,11 +4,14 @@ bool slot_sizes_sum(const struct storage *storage, uint32_t keyspace, const stru
                     uint64_t *out)
 {
     const struct digests *digests = digests_find(storage, keyspace);
+    if (digests != NULL && digests->built == SLOTS && slots == NULL) {
+        *out = digests->total_bytes;
+        return true;
+    }
     uint64_t bytes = 0;
-    // The size of a damaged slot can be negative until the slot is repaired.
     for (unsigned slot = 0; digests != NULL && slot < digests->built; slot++)
-        if (digests->sizes[slot] > 0 && (slots == NULL || slot_set_has(slots, slot)))
-            bytes += (uint64_t)digests->sizes[slot];
+        if (slots == NULL || slot_set_has(slots, slot))
+            bytes += digests_slot_bytes(digests, slot);
     *out = bytes;
     return digests != NULL && digests->built == SLOTS;
 }
@@ -19,7 +22,7 @@ void slot_sizes_correct(struct storage *storage, struct digests *digests, const 
         int64_t size = tally->of[slot % TALLY_SLOTS].size;
         if (digests->sizes[slot] == size)
             continue;
-        digests->sizes[slot] = size;
+        digests_set_size(digests, slot, size);
         digests_touch(digests, slot);
         integrity_report(&storage->integrity, INTEGRITY_REWRITTEN, tally->keyspace, slot);
     }

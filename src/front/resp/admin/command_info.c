@@ -75,17 +75,36 @@ static void write_info(struct client *client, const struct command *command)
         write_info(client, &command->subcommands[i]);
 }
 
+// Clients ask for all commands when they connect, and the reply never changes.
+static void write_all_infos(struct client *client)
+{
+    struct writer *out = &client->out;
+    struct buf *known = &client->resp->command_infos[out->version == RESP3];
+    if (known->length > 0) {
+        buf_append_slice(&out->bytes, buf_slice(known));
+        return;
+    }
+    size_t mark = writer_mark(out);
+    writer_array_at(out, mark, write_all(client, write_info));
+    buf_init(known, SIZE_MAX);
+    if (!out->bytes.overflown)
+        buf_append(known, out->bytes.bytes + mark, writer_mark(out) - mark);
+}
+
 static void command_info(struct client *client)
 {
     size_t count = client_argument_count(client);
-    size_t mark = writer_mark(&client->out);
+    if (count <= 2) {
+        write_all_infos(client);
+        return;
+    }
+    writer_array(&client->out, count - 2);
     for (size_t i = 2; i < count; i++) {
         if (find_named(client, i) != NULL)
             write_info(client, find_named(client, i));
         else
             writer_null(&client->out);
     }
-    writer_array_at(&client->out, mark, count > 2 ? count - 2 : write_all(client, write_info));
 }
 
 // --- COMMAND DOCS, which redis-cli uses for its help and hints

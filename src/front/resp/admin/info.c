@@ -24,6 +24,9 @@
 
 enum { INFO_BYTES_MAX = 256 << 10, KEYS_SEEN_MAX = LIST_LIMIT_MAX, EXPIRIES_SEEN_MAX = 10000 };
 
+// A sample of at least this many TTLs is too costly to take for every INFO.
+enum { LARGE_SAMPLE_TTLS = 100, LARGE_SAMPLE_KEPT_MS = 5000 };
+
 typedef void info_section(struct buf *out, const struct client *client);
 
 static void info_server(struct buf *out, const struct client *client)
@@ -264,23 +267,41 @@ static bool add_life(void *context, struct slice name, struct slice value)
     return lives->count < lives->most && ++lives->visits < EXPIRIES_SEEN_MAX;
 }
 
-static void append_count(struct buf *out, const struct resp *resp,
-                         const struct database_entry *database, const struct database_size *size)
+static bool is_sample_reusable(const struct database_size *size, uint64_t now_ms)
+{
+    return size->ttls.count >= LARGE_SAMPLE_TTLS && size->expiring >= LARGE_SAMPLE_TTLS &&
+           now_ms - size->ttls.taken_ms < LARGE_SAMPLE_KEPT_MS;
+}
+
+// Updates the database's sample of TTLs and its count of them. Returns false if they are unknown.
+static bool sample_ttls(const struct resp *resp, struct database_size *size, uint64_t *expiring)
 {
     const struct strong *strong = host_strong(resp->host);
-    uint64_t keys = size->keys;
-    uint64_t expiring = size->expiring;
     struct lives lives = {.now_ms = resp_utc_ms(resp),
-                          .most = keys < EXPIRIES_SEEN_MAX ? keys : EXPIRIES_SEEN_MAX};
-    buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database->number, keys);
+                          .most = size->keys < EXPIRIES_SEEN_MAX ? size->keys : EXPIRIES_SEEN_MAX};
     // Optimistic (eventually consistent) keyspaces have no expiry index.
-    if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database->keyspace) != NULL &&
-        expiries_scan_from(strong_data(strong), database->keyspace, 0, slice_of(NULL, 0), add_life,
-                           &lives) == ERR_OK)
-        buf_append_format(out, ",expires=%" PRIu64,
-                          expiring > lives.count ? expiring : lives.count);
-    buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", // an avg_ttl of 0 means unknown
-                      lives.count == 0 ? 0 : lives.left_ms / lives.count);
+    if (strong == NULL || cluster_map_keyspace(host_map(resp->host), size->keyspace) == NULL)
+        return false;
+    *expiring = size->expiring;
+    if (is_sample_reusable(size, lives.now_ms))
+        return true;
+    enum err error = expiries_scan_from(strong_data(strong), size->keyspace, 0, slice_of(NULL, 0),
+                                        add_life, &lives);
+    size->ttls = (struct ttl_sample){lives.now_ms, lives.count,
+                                     lives.count == 0 ? 0 : lives.left_ms / lives.count};
+    if (lives.count > *expiring)
+        *expiring = lives.count;
+    return error == ERR_OK;
+}
+
+static void append_count(struct buf *out, const struct resp *resp, uint32_t number,
+                         struct database_size *size)
+{
+    uint64_t expiring = 0;
+    buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, number, size->keys);
+    if (sample_ttls(resp, size, &expiring))
+        buf_append_format(out, ",expires=%" PRIu64, expiring);
+    buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", size->ttls.mean_ms); // 0 means unknown
 }
 
 static void list_databases(const struct resp *resp, struct database_list *out)
@@ -301,9 +322,9 @@ static void info_keyspace(struct buf *out, const struct client *client)
     list_databases(client->resp, &list);
     for (unsigned i = 0; i < list.count; i++) {
         const struct database_entry *database = &list.entries[i];
-        const struct database_size *size = size_of_database(client->resp, database->keyspace);
+        struct database_size *size = size_of_database(client->resp, database->keyspace);
         if (size->keys > 0 && access_has_all_of(&client->access, database->keyspace))
-            append_count(out, client->resp, database, size);
+            append_count(out, client->resp, database->number, size);
     }
 }
 
@@ -345,12 +366,14 @@ enum { SECTIONS = sizeof sections / sizeof sections[0] };
 static unsigned sections_named(struct slice word)
 {
     unsigned chosen = 0;
+    bool wants_default = argument_is(word, "default");
+    if (argument_is(word, "all") || argument_is(word, "everything"))
+        return (1u << SECTIONS) - 1;
     for (unsigned i = 0; i < SECTIONS; i++) {
         bool is_default = sections[i].append != info_commandstats &&
                           sections[i].append != info_latencystats &&
                           sections[i].append != info_databases;
-        if (argument_is(word, sections[i].name) || argument_is(word, "all") ||
-            argument_is(word, "everything") || (is_default && argument_is(word, "default")))
+        if (wants_default ? is_default : argument_is(word, sections[i].name))
             chosen |= 1u << i;
     }
     return chosen;

@@ -1,4 +1,4 @@
-// Caches the key count of each database for INFO.
+// Caches the key count and the TTLs of each database for INFO.
 //
 // A keyspace keeps its entry, and so its index, for as long as it is a database.
 #ifndef BRUSIO_FRONT_RESP_CONNECTION_DATABASE_SIZES_H
@@ -6,10 +6,18 @@
 
 #include "model/database.h"
 
+// The TTLs of the keys on this node that expire next.
+struct ttl_sample {
+    uint64_t taken_ms;
+    uint64_t count;
+    uint64_t mean_ms;
+};
+
 struct database_size {
     uint32_t keyspace;
     uint64_t keys;
     uint64_t expiring;
+    struct ttl_sample ttls;
 };
 
 // A zeroed value is empty.

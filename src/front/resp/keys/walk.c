@@ -232,7 +232,10 @@ static void respond_counters(struct client *client, unsigned place, const struct
     } else {
         walk->count += counted.keys;
         walk->uncounted = counted.rest;
-        client_then(client, ask_counters);
+        if (slot_set_is_empty(&walk->uncounted))
+            answer_all(client);
+        else
+            client_then(client, ask_counters);
     }
 }
 
@@ -240,7 +243,7 @@ static void ask_counters(struct client *client)
 {
     struct walk *walk = client->task.work;
     uint32_t keyspace;
-    if (slot_set_count(&walk->uncounted) == 0)
+    if (slot_set_is_empty(&walk->uncounted))
         answer_all(client);
     else if (client_keyspace(client, &keyspace) && key_count_is_possible(client, keyspace))
         key_count_ask(client, 0, keyspace, &walk->uncounted, respond_counters);
@@ -253,9 +256,10 @@ static void count_keys(struct client *client, const struct walk *first)
     struct walk *walk = walk_begin(client, first);
     struct routes routes;
     bool is_part = client_finds_nodes(client) && routes_find(client, &routes);
-    for (unsigned slot = walk->from; !ends_before(walk, slot); slot++)
-        if (!is_part || routes_scan_includes(&routes, (uint16_t)slot))
-            slot_set_add(&walk->uncounted, slot);
+    slot_set_add_range(&walk->uncounted, walk->from, walk->is_one_slot ? walk->from + 1u : SLOTS);
+    for (unsigned slot = 0; is_part && slot_set_find(&walk->uncounted, &slot); slot++)
+        if (!routes_scan_includes(&routes, (uint16_t)slot))
+            slot_set_remove(&walk->uncounted, slot);
     ask_counters(client);
 }
 

@@ -400,7 +400,8 @@ static void send_query(struct resp *resp, struct query *query)
     struct broker *broker = resp->broker;
     broker_run(resp); // subscribers must first get the messages that arrived earlier
     query->counts = memory_zeroed(query->item_count + 1, sizeof *query->counts);
-    if (query->kind != QUERY_DELIVERED) // this node may not have delivered the messages yet
+    // This node may not have delivered the messages yet, and it counts its patterns in place.
+    if (query->kind != QUERY_DELIVERED && query->kind != QUERY_PATTERNS)
         add_own_answer(resp, query);
 
     query->unconfirmed = query->is_local ? 0 : other_members(resp);

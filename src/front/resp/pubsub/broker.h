@@ -19,7 +19,8 @@
 //   QUERY_[SHARD_]PUBLISH     channel, text, ...   the number of receivers of each message
 //   QUERY_[SHARD_]NUMSUB      channel, ...         the number of subscribers of each channel
 //   QUERY_[SHARD_]CHANNELS    pattern              the length-prefixed names that match
-//   QUERY_PATTERNS            pattern              the length-prefixed patterns that match
+//   QUERY_PATTERNS            pattern              the length-prefixed patterns that match, but
+//                                                  only from the other nodes
 //   QUERY_CLIENT_LIST         client_filter.h      the lines of CLIENT LIST
 //   QUERY_CLIENT_CONTROL      client_filter.h      the number of affected connections
 //   QUERY_SCAN_POSITION       scan_positions.h     empty

@@ -252,36 +252,37 @@ static int compare_names(const void *a, const void *b)
     return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
 }
 
-// Writes the channel or pattern names that the nodes reported, omitting duplicates and names that
-// the client's token may not use. Returns the number of names written.
-static size_t write_names(const struct client *client, const struct query *query,
-                          struct writer *out)
+// Returns the channel or pattern names that the nodes reported, in order, without duplicates and
+// names that the client's token may not use. The caller frees the array.
+static struct slice *reported_names(const struct client *client, const struct query *query,
+                                    enum topic_kind kind, size_t *count)
 {
-    enum topic_kind kind = query->kind == QUERY_PATTERNS ? TOPIC_PATTERN : TOPIC_CHANNEL;
-    size_t count = 0;
-    size_t written = 0;
+    size_t total = 0;
     for (struct cursor in = cursor_of(buf_slice(&query->text)); cursor_left(&in) > 0 && !in.failed;
-         count++)
+         total++)
         (void)cursor_counted(&in);
-    struct slice *names = memory_zeroed(count + 1, sizeof *names);
+    struct slice *names = memory_zeroed(total + 1, sizeof *names);
     struct cursor in = cursor_of(buf_slice(&query->text));
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < total; i++)
         names[i] = cursor_counted(&in);
-    qsort(names, count, sizeof *names, compare_names);
-    for (size_t i = 0; i < count; i++) {
-        if ((i > 0 && slice_equal(names[i], names[i - 1])) || !topics_allow(client, kind, names[i]))
-            continue;
-        writer_bytes(out, names[i]);
-        written++;
+    qsort(names, total, sizeof *names, compare_names);
+    *count = 0;
+    for (size_t i = 0; i < total; i++) {
+        bool is_repeated = *count > 0 && slice_equal(names[i], names[*count - 1]);
+        if (!is_repeated && topics_allow(client, kind, names[i]))
+            names[(*count)++] = names[i];
     }
-    free(names);
-    return written;
+    return names;
 }
 
 static void finish_channels(struct client *client, const struct query *query)
 {
-    size_t mark = writer_mark(&client->out);
-    writer_array_at(&client->out, mark, write_names(client, query, &client->out));
+    size_t count = 0;
+    struct slice *names = reported_names(client, query, TOPIC_CHANNEL, &count);
+    writer_array(&client->out, count);
+    for (size_t i = 0; i < count; i++)
+        writer_bytes(&client->out, names[i]);
+    free(names);
 }
 
 static void list_channels(struct client *client, enum query_kind kind)
@@ -329,11 +330,15 @@ static void pubsub_shardnumsub(struct client *client)
     count_subscribers(client, QUERY_SHARD_NUMSUB);
 }
 
+// The query has only the patterns of the other nodes, some of which this node has too.
 static void finish_numpat(struct client *client, const struct query *query)
 {
-    size_t mark = writer_mark(&client->out);
-    size_t count = write_names(client, query, &client->out);
-    writer_rewind(&client->out, mark);
+    size_t reported = 0;
+    struct slice *names = reported_names(client, query, TOPIC_PATTERN, &reported);
+    size_t count = topics_count_allowed(client, TOPIC_PATTERN);
+    for (size_t i = 0; i < reported; i++)
+        count += topics_count_subscribers(client->resp->topics, TOPIC_PATTERN, names[i]) == 0;
+    free(names);
     writer_integer(&client->out, (int64_t)count);
 }
 

@@ -96,14 +96,30 @@ bool topics_want_notices(const struct topics *topics)
            (topics->tables[TOPIC_PATTERN].count > 0 && topics->notices[0] != '\0');
 }
 
+static bool allows_all_topics(const struct permit *permit)
+{
+    return !permit_is_limited(permit) && !permit->has_only_pubsub;
+}
+
 bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name)
 {
     const struct permit *permit = &client->access.permit;
     struct slice literal = kind == TOPIC_PATTERN ? glob_prefix(name) : name;
     struct slice key_prefix = permit->has_only_pubsub ? slice_of(NULL, 0) : permit_prefix(permit);
-    return (!permit_is_limited(permit) && !permit->has_only_pubsub) ||
+    return allows_all_topics(permit) ||
            permit_has_channel(key_prefix, slice_of_text(permit->pubsub), literal,
                               literal.length < name.length);
+}
+
+size_t topics_count_allowed(const struct client *client, enum topic_kind kind)
+{
+    const struct table *table = &client->resp->topics->tables[kind];
+    size_t count = 0;
+    if (allows_all_topics(&client->access.permit))
+        return table->count;
+    for (const struct table_node *at = table_first(table); at != NULL; at = table_next(table, at))
+        count += topics_allow(client, kind, topic_name(topic_of_node(at)));
+    return count;
 }
 
 // Returns whether the name is one of those to which Sentinel clients subscribe, such as

@@ -87,6 +87,8 @@ void topics_release(struct topics *topics);
 // Whether the client's token may use the channel or pattern. For a scoped token, every
 // channel that the name can match must be within its scope (permit_has_channel).
 bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name);
+// Returns how many of this node's topics of one kind pass topics_allow.
+size_t topics_count_allowed(const struct client *client, enum topic_kind kind);
 
 // Whether the client may publish on the channel.
 bool topics_allow_publishing(const struct client *client, struct slice channel);
@@ -100,7 +102,7 @@ bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slic
 // Removes all of the client's subscriptions.
 void topics_forget(struct client *client);
 
-// Returns the number of clients that have subscribed to the channel or shard channel by name.
+// Returns the number of clients that have subscribed to the topic with exactly this name.
 unsigned topics_count_subscribers(const struct topics *topics, enum topic_kind kind,
                                   struct slice channel);
 
