@@ -19,7 +19,7 @@ __extension__ typedef unsigned __int128 choice_set;
 #define CHECKED_KEYS                                                                               \
     (BIT(REGISTERS) | BIT(TRANSACTIONS) | BIT(JOBS) | BIT(PIPELINES) | BIT(WORKERS) |              \
      BIT(LIFETIMES) | BIT(LISTINGS) | BIT(BACKUPS) | BIT(RESTORES) | BIT(PUBSUB) | BIT(RETRIES) |  \
-     BIT(GROUPS))
+     BIT(GROUPS) | BIT(EDITS))
 
 _Static_assert(CHOICE_FIRST_LIMIT <= 128, "a choice_set has a bit for each choice");
 
@@ -67,7 +67,7 @@ static const struct {
     // FLUSHDB would delete the keys of these workloads.
     {CHOICE_COMMANDS, CHECKED_KEYS | BIT(COUNTERS) | BIT(RENAMES)},
     // Their keys with a TTL must live until they expire.
-    {CHOICE_SIZE_LIMIT_KIB, BIT(REGISTERS) | BIT(LIFETIMES)},
+    {CHOICE_SIZE_LIMIT_KIB, BIT(REGISTERS) | BIT(LIFETIMES) | BIT(EDITS)},
     // A run with a strong workload has one optimistic keyspace.
     {CHOICE_GOSSIP, BIT(FIRST_WINS)},
     // Both use the ledger's tags.

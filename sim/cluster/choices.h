@@ -46,6 +46,7 @@
     X(JOBS, "jobs", 40, 1, 1)                                                                      \
     X(PUBSUB, "pubsub", 40, 1, 1)                                                                  \
     X(RENAMES, "renames", 50, 1, 1)                                                                \
+    X(EDITS, "edits", 8, 1, 1)                                                                     \
     X(EXPIRY, "expiry", 40, 1, 1)                                                                  \
     X(SETTINGS, "settings", 60, 1, 1)                                                              \
     X(SIZE_LIMIT_KIB, "size-limit-kib", 12, 12, 48)                                                \

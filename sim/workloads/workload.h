@@ -71,6 +71,7 @@ extern const struct workload_kind group_workload;
 extern const struct workload_kind pubsub_workload;
 extern const struct workload_kind worker_workload;
 extern const struct workload_kind counter_workload;
+extern const struct workload_kind edit_workload;
 extern const struct workload_kind expiry_workload;
 extern const struct workload_kind job_workload;
 extern const struct workload_kind rename_workload;

@@ -8,13 +8,25 @@
 
 enum { WORKLOADS_REPLY_BYTES_MAX = 1 << 20, ROUND_ACTS_MAX = 120 };
 
-static const struct workload_kind *const kinds[] = {
-    &counter_workload,   &job_workload,      &rename_workload,
-    &expiry_workload,    &pipeline_workload, &worker_workload,
-    &lifetime_workload,  &listing_workload,  &backup_workload,
-    &restore_workload,   &crowd_workload,    &sentinel_workload,
-    &pubsub_workload,    &retry_workload,    &seat_workload,
-    &bystander_workload, &group_workload,    NULL};
+static const struct workload_kind *const kinds[] = {&counter_workload,
+                                                    &job_workload,
+                                                    &rename_workload,
+                                                    &expiry_workload,
+                                                    &pipeline_workload,
+                                                    &worker_workload,
+                                                    &lifetime_workload,
+                                                    &listing_workload,
+                                                    &backup_workload,
+                                                    &restore_workload,
+                                                    &crowd_workload,
+                                                    &sentinel_workload,
+                                                    &pubsub_workload,
+                                                    &retry_workload,
+                                                    &seat_workload,
+                                                    &bystander_workload,
+                                                    &group_workload,
+                                                    &edit_workload,
+                                                    NULL};
 
 static void on_step(void *context, const struct sim_node *node)
 {

@@ -23,6 +23,8 @@ struct hyperloglog {
 
 // Returns whether a string has the header of a counter, and the right length if it is dense.
 bool hyperloglog_is_valid(struct slice encoded);
+// `encoded` must pass hyperloglog_is_valid.
+bool hyperloglog_is_dense(struct slice encoded);
 
 // Merges the encoded counter into `counter`. `encoded` must pass hyperloglog_is_valid. Returns
 // false if its registers are corrupt.
@@ -30,6 +32,10 @@ bool hyperloglog_merge(struct hyperloglog *counter, struct slice encoded);
 
 // Adds an element to the counter. Returns whether a register has changed.
 bool hyperloglog_add(struct hyperloglog *counter, struct slice element);
+// Does the same to a dense counter, without decoding it. The first change copies the counter to
+// `memory`, and makes `encoded` point there.
+bool hyperloglog_add_dense(struct slice *encoded, struct slice element,
+                           uint8_t memory[HYPERLOGLOG_BYTES_MAX]);
 
 // Estimates the number of distinct elements, with a standard error of 0.81%.
 uint64_t hyperloglog_estimate(const struct hyperloglog *counter);

@@ -1,5 +1,6 @@
-"""Changes to collections and TTLs are sent and logged as deltas, and --memory bounds their cache."""
+"""Changes to collections, strings and TTLs are sent and logged as deltas, and --memory bounds their cache."""
 
+import functools
 import random
 
 import redis  # type: ignore[import]
@@ -58,6 +59,42 @@ class PageDeltasTest(cluster.ClusterTest):
             for key, value in values.items():
                 self.assertTrue(client.get(key) == value)
                 self.assertEqual(client.execute_command("EXPIRETIME", key), expiry)
+
+    def test_edits_of_a_string_are_cheap_and_survive_a_crash_of_all_nodes(self) -> None:
+        size, rounds = 10_000, 30
+        value = bytearray(self.random.randbytes(size))
+        clients = [self.connect(node) for node in self.nodes.numbers()]
+        clients[0].set("log", bytes(value))
+        clients[0].pfadd("visitors", *range(5000))
+        before = self.sent_bytes()
+        for number in range(rounds):
+            edits = clients[0].pipeline().append("log", b"x").setrange("log", number * 300, b"edit")
+            edits.expire("log", 1000).execute()
+            clients[0].pfadd("visitors", f"new {number}")
+            value += b"x"
+            value[number * 300:number * 300 + 4] = b"edit"
+        self.assertLess(self.sent_bytes() - before, rounds * size / 2)
+        visitors = clients[0].get("visitors")
+        self.crash_all()
+        for node in self.nodes.numbers():
+            self.assertTrue(self.connect(node).mget("log", "visitors") == [value, visitors])
+
+    def test_a_long_string_that_is_read_again_is_cached_until_it_is_replaced(self) -> None:
+        size = 200_000
+        writer, reader = self.connect(1), self.connect(2)
+
+        def cached_strings() -> int:
+            return round(self.nodes.client(2).metrics()["brusio_cache_bytes"] / size)
+
+        def is_cached_after_a_read(value: bytes) -> bool:
+            self.assertTrue(reader.get("page") == value)
+            return cached_strings() == 1
+        for _ in range(2):
+            value = self.random.randbytes(size)
+            writer.set("page", value)
+            self.assertEqual(cached_strings(), 0)
+            cluster.wait_for("the string is cached", functools.partial(is_cached_after_a_read, value))
+            self.assertTrue(reader.getrange("page", 100_000, 100_009) == value[100_000:100_010])
 
     def test_small_changes_are_cheap_and_survive_a_crash_of_all_nodes(self) -> None:
         keys, rounds, record_bytes = 200, 10, 3000

@@ -52,3 +52,36 @@ TEST(test_hyperloglog__refuses_runs_that_do_not_cover_the_registers_exactly)
     assert_false(hyperloglog_merge(&counter, slice_of(memory, length - 1)));
     assert_false(hyperloglog_merge(&counter, slice_of(memory, length - 2)));
 }
+
+TEST(test_hyperloglog__adds_to_a_dense_string_as_to_a_decoded_counter)
+{
+    static struct hyperloglog counter = {.is_dense = true};
+    static uint8_t first[HYPERLOGLOG_BYTES_MAX];
+    static uint8_t changed[HYPERLOGLOG_BYTES_MAX];
+    struct slice encoded = hyperloglog_encode(&counter, first);
+    for (unsigned i = 0; i < 100000; i++)
+        assert_int_equal(hyperloglog_add_dense(&encoded, slice_of(&i, sizeof i), changed),
+                         hyperloglog_add(&counter, slice_of(&i, sizeof i)));
+    assert_ptr_equal(encoded.bytes, changed);
+    assert_true(slice_equal(encoded, hyperloglog_encode(&counter, first)));
+}
+
+// Register `i` has the six bits from bit `6 * i` on, counted from the lowest bit of each byte.
+TEST(test_hyperloglog__packs_and_merges_every_register_value_at_every_position)
+{
+    static struct hyperloglog counter = {.is_dense = true};
+    static struct hyperloglog merged;
+    static uint8_t memory[HYPERLOGLOG_BYTES_MAX];
+    for (size_t i = 0; i < HYPERLOGLOG_REGISTERS; i++) {
+        counter.registers[i] = (uint8_t)(i % 67 % 64);
+        merged.registers[i] = (uint8_t)(i % 71 % 64);
+    }
+    assert_true(hyperloglog_merge(&merged, hyperloglog_encode(&counter, memory)));
+    for (size_t i = 0; i < HYPERLOGLOG_REGISTERS; i++) {
+        for (size_t bit = 6 * i; bit < 6 * i + 6; bit++)
+            assert_int_equal(memory[16 + bit / 8] >> bit % 8 & 1,
+                             counter.registers[i] >> (bit - 6 * i) & 1);
+        assert_int_equal(merged.registers[i],
+                         i % 67 % 64 > i % 71 % 64 ? i % 67 % 64 : i % 71 % 64);
+    }
+}

@@ -9,8 +9,8 @@
 
 #define OFFSET_END (INT64_C(8) * STRING_BYTES_MAX)
 
-// BITCOUNT and BITPOS read the string in parts of this size.
-enum { SCAN_BITS = 8 * 16 * PAGED_STRING_PAGE_BYTES };
+// BITCOUNT and BITPOS read the string in parts of this size. BITPOS often ends in the first one.
+enum { SCAN_BITS = 8 * 4 * PAGED_STRING_PAGE_BYTES };
 
 // Returns the bytes that hold `width` bits from `offset` on, as far as they exist.
 static struct slice read_bytes(struct txn *txn, const struct key *key, uint64_t offset,
@@ -218,16 +218,6 @@ static void bitpos(struct call *call)
 
 // --- BITOP
 
-enum bit_operation { BIT_AND, BIT_OR, BIT_XOR, BIT_NOT, BIT_OPERATION_COUNT };
-
-static uint64_t apply_bit_operation(enum bit_operation operation, uint64_t left, uint64_t right)
-{
-    return operation == BIT_AND   ? left & right
-           : operation == BIT_OR  ? left | right
-           : operation == BIT_XOR ? left ^ right
-                                  : ~right;
-}
-
 // Applies a BITOP operation to `result` and `source`, and leaves the outcome in `result`. The
 // shorter string is treated as padded with zeros.
 static void combine_bitmaps(struct buf *result, enum bit_operation operation, struct slice source)
@@ -236,18 +226,9 @@ static void combine_bitmaps(struct buf *result, enum bit_operation operation, st
         size_t added = source.length - result->length;
         memset(buf_extend(result, added), 0, added);
     }
-    size_t i = 0;
-    for (uint64_t left, right; source.length - i >= sizeof left; i += sizeof left) {
-        memcpy(&left, result->bytes + i, sizeof left);
-        memcpy(&right, source.bytes + i, sizeof right);
-        left = apply_bit_operation(operation, left, right);
-        memcpy(result->bytes + i, &left, sizeof left);
-    }
-    for (; i < source.length; i++)
-        result->bytes[i] =
-            (uint8_t)apply_bit_operation(operation, result->bytes[i], source.bytes[i]);
-    if (operation == BIT_AND && i < result->length)
-        memset(result->bytes + i, 0, result->length - i);
+    bits_combine(operation, result->bytes, source);
+    if (operation == BIT_AND && source.length < result->length)
+        memset(result->bytes + source.length, 0, result->length - source.length);
 }
 
 // Computes the part of the result from `offset` on that fits into `part`.
@@ -262,7 +243,10 @@ static bool combine_sources(struct call *call, enum bit_operation operation, uin
         if (!call_open_parts(call, i, &source))
             return false;
         struct slice bytes = key_read_part(call->txn, &source, offset, part->max);
-        combine_bitmaps(part, i == 3 && operation == BIT_AND ? BIT_OR : operation, bytes);
+        if (i == 3 && operation != BIT_NOT)
+            buf_append_slice(part, bytes);
+        else
+            combine_bitmaps(part, operation, bytes);
         // Limit the total bytes processed here. The transaction's own read limit counts each key
         // only once, but BITOP can name the same key many times.
         processed_bytes += operation == BIT_AND ? part->length : bytes.length;
@@ -291,7 +275,7 @@ static void bitmap_store_result(struct call *call, enum bit_operation operation,
 {
     struct key destination;
     (void)key_open_target(call->txn, call_argument(call, 2), &destination);
-    if (paged_string_is_wanted(call->txn, part->length))
+    if (part->length == part->max || key_needs_pages(call->txn, &destination, buf_slice(part)))
         store_in_pages(call, operation, part, &destination);
     else if (part->length > 0)
         key_put(call->txn, &destination, VALUE_STRING, buf_slice(part), 0);

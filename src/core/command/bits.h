@@ -16,4 +16,10 @@ uint64_t bits_count(struct slice string, uint64_t start, uint64_t end);
 // Returns the offset of the first bit that equals `wanted`, or `end` if there is none.
 uint64_t bits_find(struct slice string, uint64_t start, uint64_t end, bool wanted);
 
+enum bit_operation { BIT_AND, BIT_OR, BIT_XOR, BIT_NOT, BIT_OPERATION_COUNT };
+
+// Applies the operation to the first `source.length` bytes of `result` and to `source`. BIT_NOT
+// stores the inverse of `source`.
+void bits_combine(enum bit_operation operation, uint8_t *result, struct slice source);
+
 #endif

@@ -1,6 +1,7 @@
 // Commands that set and report the expiry time of a key of any type.
 #include "core/command/command.h"
 #include "core/command/expiry_time.h"
+#include "core/txn/key_part.h"
 
 enum { EXPIRY_QUOTED_BYTES_MAX = 128 };
 
@@ -45,6 +46,15 @@ static bool conditions_hold(const struct conditions *conditions, uint64_t curren
            (!conditions->lt || at_ms < (int64_t)current_ms);
 }
 
+// A TTL that is renewed once is probably renewed often. Only the head of a paged string is then
+// written each time. A first TTL is not worth replicating the string again.
+static void page_before_renewal(struct txn *txn, struct key *key, int64_t at_ms)
+{
+    if (key->expiry_ms != 0 && at_ms > (int64_t)txn->setting.now_ms &&
+        key_is_worth_paging(txn, key))
+        key_copy_paged(txn, key, key);
+}
+
 static void expire_key_in_form(struct call *call, enum time_form form)
 {
     struct conditions conditions = {0};
@@ -54,8 +64,10 @@ static void expire_key_in_form(struct call *call, enum time_form form)
         return;
     bool applies = key_open_lazily(call->txn, call_argument(call, 1), &key) &&
                    conditions_hold(&conditions, key.expiry_ms, at_ms);
-    if (applies)
+    if (applies) {
+        page_before_renewal(call->txn, &key, at_ms);
         expiry_time_set(call->txn, &key, at_ms);
+    }
     writer_integer(call->out, applies);
 }
 

@@ -21,7 +21,10 @@ void values_move(struct txn *txn, struct key *source, struct key *target)
         collection_rename(txn, source, target);
         return;
     }
-    values_copy(txn, source, target);
+    if (key_is_worth_paging(txn, source))
+        key_copy_paged(txn, source, target);
+    else
+        values_copy(txn, source, target);
     (void)key_remove(txn, source);
 }
 
@@ -29,10 +32,8 @@ void values_copy(struct txn *txn, const struct key *source, struct key *target)
 {
     if (is_collection(txn, source))
         collection_copy(txn, source, target);
-    else if (source->is_paged)
-        key_copy_paged(txn, source, target);
     else
-        key_put(txn, target, VALUE_STRING, source->value, source->expiry_ms);
+        key_copy_string(txn, source, target);
 }
 
 const char *value_encoding(struct txn *txn, const struct key *key)
@@ -40,11 +41,9 @@ const char *value_encoding(struct txn *txn, const struct key *key)
     int64_t number = 0;
     if (is_collection(txn, key))
         return collection_encoding(txn, key);
-    if (key->is_paged)
+    if (key->is_paged || key->value.length > EMBEDDED_BYTES_MAX)
         return "raw";
-    if (integer_read(key->value, &number))
-        return "int";
-    return key->value.length <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";
+    return integer_read(key->value, &number) ? "int" : "embstr";
 }
 
 uint64_t value_bytes(struct txn *txn, const struct key *key)

@@ -1,7 +1,7 @@
 // Operations on the value of a key of any type, for RENAME, COPY, OBJECT and MEMORY.
 //
-// The caller must have opened all keys with key_open. A `source` key must exist and must differ
-// from `target`.
+// A `source` key must have been opened with key_open_lazily, must exist and must differ from
+// `target`. For the other keys, key_stat is enough.
 #ifndef BRUSIO_CORE_COMMAND_VALUES_H
 #define BRUSIO_CORE_COMMAND_VALUES_H
 

@@ -27,6 +27,9 @@ void writer_integer(struct writer *writer, int64_t value);
 // Writes an integer as a bulk string.
 void writer_integer_text(struct writer *writer, int64_t value);
 void writer_bytes(struct writer *writer, struct slice bytes);
+// Writes a string whose `length` bytes the caller fills in before it next uses the writer. Returns
+// them, or NULL if the writer has overflown.
+uint8_t *writer_blank_bytes(struct writer *writer, size_t length);
 void writer_text(struct writer *writer, const char *text);
 // Writes human-readable text: a verbatim string in RESP3, and a bulk string in RESP2.
 void writer_report(struct writer *writer, struct slice text);

@@ -1,5 +1,8 @@
 #include "core/txn/key_part.h"
 
+// A string is copied in parts of this size.
+enum { COPY_STEP_BYTES = 64 * PAGED_STRING_PAGE_BYTES };
+
 struct slice key_read_part(struct txn *txn, const struct key *key, uint64_t offset, uint64_t length)
 {
     if (offset >= key->value.length)
@@ -48,7 +51,7 @@ static void rewrite_whole(struct txn *txn, struct key *key, size_t offset, struc
     buf_append_slice(&value, bytes);
     if (former.length > end)
         buf_append(&value, former.bytes + end, former.length - end);
-    key_put(txn, key, VALUE_STRING, buf_slice(&value), key->expiry_ms);
+    key_put_edited(txn, key, buf_slice(&value));
     buf_release(&value);
 }
 
@@ -69,14 +72,38 @@ void key_write_part(struct txn *txn, struct key *key, uint64_t offset, struct sl
     key_put_paged(txn, key, &string, key->expiry_ms);
 }
 
+// The pages take slightly more space than one record, so a full store keeps the record.
+bool key_is_worth_paging(const struct txn *txn, const struct key *key)
+{
+    return key->exists && key->type == VALUE_STRING && !key->is_paged &&
+           !txn->setting.lacks_pages && !txn->setting.is_full &&
+           paged_string_is_worth_converting(txn, key->value.length);
+}
+
 void key_copy_paged(struct txn *txn, const struct key *from, struct key *to)
 {
-    enum { STEP_BYTES = 64 * PAGED_STRING_PAGE_BYTES };
     struct paged_string copy = key_new_paged(txn, to);
     struct txn_mark mark = txn_mark(txn);
-    for (size_t offset = 0; offset < from->paged.length; offset += STEP_BYTES) {
-        paged_string_write(txn, &copy, offset, key_read_part(txn, from, offset, STEP_BYTES));
+    for (size_t offset = 0; offset < from->value.length; offset += COPY_STEP_BYTES) {
+        paged_string_write(txn, &copy, offset, key_read_part(txn, from, offset, COPY_STEP_BYTES));
         (void)txn_evict(txn, mark);
     }
     key_put_paged(txn, to, &copy, from->expiry_ms);
+}
+
+bool key_needs_pages(const struct txn *txn, const struct key *key, struct slice value)
+{
+    return paged_string_is_long(key->text, value.length) || paged_string_is_sparse(txn, value);
+}
+
+void key_copy_string(struct txn *txn, const struct key *from, struct key *to)
+{
+    bool fits_one_step = from->value.length <= COPY_STEP_BYTES;
+    struct slice value = from->is_paged && fits_one_step
+                             ? key_read_part(txn, from, 0, from->value.length)
+                             : from->value;
+    if (from->is_paged && (!fits_one_step || key_needs_pages(txn, to, value)))
+        key_copy_paged(txn, from, to);
+    else
+        key_put(txn, to, VALUE_STRING, value, from->expiry_ms);
 }

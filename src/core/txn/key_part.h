@@ -23,7 +23,19 @@ struct paged_string key_new_paged(struct txn *txn, const struct key *key);
 void key_put_paged(struct txn *txn, struct key *key, const struct paged_string *string,
                    uint64_t expiry_ms);
 
-// Copies a paged string and its TTL to a different key of any type.
+// Returns whether the key is a string in one record, which is so long that a command that changes
+// only its name or its TTL should page it.
+bool key_is_worth_paging(const struct txn *txn, const struct key *key);
+
+// Stores a string and its TTL in new pages under the key `to`, which may have any type and may be
+// the same as `from`.
 void key_copy_paged(struct txn *txn, const struct key *from, struct key *to);
+
+// Returns whether a new string for the key should be paged. One record is cheaper to write and to
+// delete, so pages are used only if the string does not fit or they save space.
+bool key_needs_pages(const struct txn *txn, const struct key *key, struct slice value);
+
+// Copies a string and its TTL to a different key of any type.
+void key_copy_string(struct txn *txn, const struct key *from, struct key *to);
 
 #endif

@@ -31,7 +31,7 @@ static inline uint8_t key_stored_type(const struct key *key)
 
 // Reads a key and returns whether it exists.
 bool key_open(struct txn *txn, struct slice text, struct key *key);
-// Like key_open, but the value of a string is valid only until the transaction is next used.
+// Like key_open_lazily, but the value of a string is valid only until the transaction is next used.
 bool key_open_transient(struct txn *txn, struct slice text, struct key *key);
 // Like key_open, but does not copy a large string: only `key->value.length` is valid.
 bool key_stat(struct txn *txn, struct slice text, struct key *key);
@@ -45,11 +45,15 @@ bool key_open_lazily(struct txn *txn, struct slice text, struct key *key);
 bool key_open_transient_lazily(struct txn *txn, struct slice text, struct key *key);
 // Like key_open_lazily, for the store key `name`. The user's key is copied to `text`.
 bool key_open_stored(struct txn *txn, struct slice name, struct buf *text, struct key *out);
+// Reads the whole value of a key that was opened without it.
+void key_load(struct txn *txn, struct key *key);
 
 // Writes an opened key. `value` may point into the key's old value. A long key and its value may
 // together have at most VALUE_BYTES_MAX bytes.
 void key_put(struct txn *txn, struct key *key, uint8_t type, struct slice value,
              uint64_t expiry_ms);
+// Like key_put, for a string of which only a part has changed. The key keeps its TTL.
+void key_put_edited(struct txn *txn, struct key *key, struct slice value);
 // Like key_put, and remembers the client's idempotency key `operation` in the record.
 void key_put_once(struct txn *txn, struct key *key, struct slice value, uint64_t expiry_ms,
                   struct operation_id operation);

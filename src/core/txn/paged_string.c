@@ -6,6 +6,8 @@
 
 // A string of up to this many pages is cheaper to rewrite than to read page by page.
 enum { WHOLE_PAGES_MAX = 4 };
+// Up to this many pages, copying a string whose bytes stay the same costs little more than a write.
+enum { COPIED_PAGES_MAX = 16 };
 // A read announces this many pages at a time, so that a miss fetches them together.
 enum { EXPECTED_PAGES_MAX = 256 };
 
@@ -24,6 +26,25 @@ static size_t new_page_bytes(const struct txn *txn)
 bool paged_string_is_wanted(const struct txn *txn, size_t length)
 {
     return length > WHOLE_PAGES_MAX * new_page_bytes(txn);
+}
+
+// Every memory account lets a transaction write one record of the greatest size. The pages of such
+// a string, with their names, would exceed that.
+bool paged_string_is_worth_converting(const struct txn *txn, size_t length)
+{
+    return length > COPIED_PAGES_MAX * new_page_bytes(txn) &&
+           length <= VALUE_BYTES_MAX - VALUE_BYTES_MAX / 16;
+}
+
+bool paged_string_is_sparse(const struct txn *txn, struct slice bytes)
+{
+    size_t page_bytes = new_page_bytes(txn);
+    size_t stored = 0;
+    for (size_t offset = 0; offset < bytes.length; offset += page_bytes) {
+        size_t length = smaller(page_bytes, bytes.length - offset);
+        stored += zeros_trim(slice_of(bytes.bytes + offset, length)).length;
+    }
+    return paged_string_is_wanted(txn, bytes.length) && stored < bytes.length - bytes.length / 4;
 }
 
 bool paged_string_is_long(struct slice key, uint64_t length)
@@ -144,24 +165,29 @@ static void expect_pages(const struct txn *txn, const struct paged_string *strin
     setting->ops->expect_range(setting->source, first, store_key_slice(&end), (uint32_t)count);
 }
 
+void paged_string_read_into(struct txn *txn, const struct paged_string *string, size_t offset,
+                            size_t length, uint8_t *out)
+{
+    struct reader reader = {txn, txn_mark(txn)};
+    const struct page_source source = {read_page, &reader, txn->setting.keyspace};
+    for (size_t done = 0, step; done < length; done += step) {
+        size_t start = (offset + done) % string->page_bytes;
+        step = smaller(EXPECTED_PAGES_MAX * string->page_bytes - start, length - done);
+        expect_pages(txn, string, offset + done, step);
+        if (paged_string_copy(string, &source, offset + done, step, out + done) != ERR_OK)
+            return;
+    }
+}
+
 struct slice paged_string_read(struct txn *txn, const struct paged_string *string, size_t offset,
                                size_t length)
 {
     if (length > STRING_READ_BYTES_MAX)
         txn_fail(txn, ERR_TOO_LARGE);
     uint8_t *bytes = txn_allocate(txn, length);
-    struct reader reader = {txn, txn_mark(txn)};
-    const struct page_source source = {read_page, &reader, txn->setting.keyspace};
-    if (bytes == NULL)
-        return slice_of(NULL, 0);
-    for (size_t done = 0, step; done < length; done += step) {
-        size_t start = (offset + done) % string->page_bytes;
-        step = smaller(EXPECTED_PAGES_MAX * string->page_bytes - start, length - done);
-        expect_pages(txn, string, offset + done, step);
-        if (paged_string_copy(string, &source, offset + done, step, bytes + done) != ERR_OK)
-            return slice_of(NULL, 0);
-    }
-    return slice_of(bytes, length);
+    if (bytes != NULL)
+        paged_string_read_into(txn, string, offset, length, bytes);
+    return txn->error == ERR_OK ? slice_of(bytes, length) : slice_of(NULL, 0);
 }
 
 static size_t stored_bytes_in(struct txn *txn, const struct extent *extent, uint16_t slot)
@@ -190,15 +216,18 @@ static void write_page(struct txn *txn, struct slice name, size_t start, struct 
     uint8_t page[PAGED_STRING_PAGE_BYTES];
     struct record old;
     struct slice former = txn_get(txn, name, &old) ? old.value : slice_of(NULL, 0);
-    size_t end = start + bytes.length;
-    size_t length = former.length > end ? smaller(former.length, sizeof page) : end;
-    copy_padded(former, 0, length, page);
-    memcpy(page + start, bytes.bytes, bytes.length);
-    length = zeros_trim(slice_of(page, length)).length;
-    if (length == 0)
+    if (start > 0 || bytes.length < former.length) {
+        size_t end = start + bytes.length;
+        size_t length = former.length > end ? smaller(former.length, sizeof page) : end;
+        copy_padded(former, 0, length, page);
+        memcpy(page + start, bytes.bytes, bytes.length);
+        bytes = slice_of(page, length);
+    }
+    bytes = zeros_trim(bytes);
+    if (bytes.length == 0)
         txn_remove(txn, name, slice_of(NULL, 0));
-    else if (!slice_equal(former, slice_of(page, length)))
-        txn_put(txn, name, &(struct record){.value = slice_of(page, length)});
+    else if (!slice_equal(former, bytes))
+        txn_put(txn, name, &(struct record){.value = bytes});
 }
 
 void paged_string_write(struct txn *txn, struct paged_string *string, size_t offset,

@@ -27,8 +27,12 @@ struct paged_string {
     size_t page_bytes;
 };
 
-// Returns whether a string of this length should be paged.
+// Returns whether a string of this length should be paged when a part of it changes.
 bool paged_string_is_wanted(const struct txn *txn, size_t length);
+// Returns whether it should be paged when only its name or its TTL changes.
+bool paged_string_is_worth_converting(const struct txn *txn, size_t length);
+// Returns whether the string is long, and pages would save a quarter of its space or more.
+bool paged_string_is_sparse(const struct txn *txn, struct slice bytes);
 
 // Returns whether a string of this length does not fit into one record under the user's key `key`.
 bool paged_string_is_long(struct slice key, uint64_t length);
@@ -57,8 +61,11 @@ WARN_UNUSED enum err paged_string_copy(const struct paged_string *string,
 // Appends the whole string to `out`. `head` need not outlive the first read of a page.
 WARN_UNUSED enum err paged_string_append(struct slice head, const struct page_source *source,
                                          struct buf *out);
-// Like paged_string_copy. The result lives as long as a record that was read at the same time, and
-// is empty if the transaction has failed.
+// Like paged_string_copy, in a transaction. `out` is undefined if that has failed.
+void paged_string_read_into(struct txn *txn, const struct paged_string *string, size_t offset,
+                            size_t length, uint8_t *out);
+// Like paged_string_read_into. The result lives as long as a record that was read at the same time,
+// and is empty if the transaction has failed.
 struct slice paged_string_read(struct txn *txn, const struct paged_string *string, size_t offset,
                                size_t length);
 

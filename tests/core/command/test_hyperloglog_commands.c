@@ -18,3 +18,15 @@ COMMAND_TEST(test_hyperloglog_commands__refuse_other_and_corrupt_strings)
     EXPECT("setbit corrupt 200 1", ":0");
     EXPECT("pfcount corrupt", "-INVALIDOBJ Corrupted HLL object detected");
 }
+
+COMMAND_TEST(test_hyperloglog_commands__a_remembered_count_follows_the_counter)
+{
+    EXPECT("pfcount a", ":0");
+    EXPECT("pfadd a x", ":1");
+    EXPECT("pfcount a", ":1");
+    EXPECT("pfcount a", ":1");
+    EXPECT("pfadd a y", ":1");
+    EXPECT("pfcount a", ":2");
+    EXPECT("del a", ":1");
+    EXPECT("pfcount a", ":0");
+}

@@ -27,7 +27,8 @@ COMMAND_TEST(test_paged_strings__the_cost_of_a_part_does_not_depend_on_the_lengt
     EXPECT("setbit zeros 7999999 0", ":0");
     assert_int_equal(pages(), 0);
     EXPECT("bitop not ones zeros", ":1000000");
-    expect_cheap("rename ones k", "+OK");
+    EXPECT("rename ones paged", "+OK");
+    expect_cheap("rename paged k", "+OK");
     expect_cheap("setbit k 4000000 0", ":1");
     expect_cheap("getbit k 4000000", ":0");
     expect_cheap("bitfield k incrby u8 31996 1", "[:0]");
@@ -100,6 +101,64 @@ COMMAND_TEST(test_paged_strings__a_long_whole_string_is_split_when_it_changes)
     EXPECT("getrange k -1 -1", "x");
 }
 
+static void set_long_string(const char *key, size_t length)
+{
+    static uint8_t bytes[VALUE_BYTES_MAX];
+    memset(bytes, 'x', length);
+    const struct slice words[] = {slice_of_text("set"), slice_of_text(key),
+                                  slice_of(bytes, length)};
+    assert_string_equal(run_arguments((struct arguments){words, 3}), "+OK");
+}
+
+COMMAND_TEST(test_paged_strings__a_renewed_ttl_pages_a_long_string)
+{
+    set_long_string("k", 100000);
+    EXPECT("expire k 100", ":1");
+    EXPECT("persist k", ":1");
+    EXPECT("expire k 100", ":1");
+    assert_int_equal(pages(), 0);
+    EXPECT("expire k 200", ":1");
+    assert_int_equal(pages(), 25);
+    expect_cheap("expire k 300", ":1");
+    expect_cheap("ttl k", ":300");
+    expect_cheap("set k y ifeq x", "nil");
+    expect_cheap("delifeq k x", ":0");
+    EXPECT("bitcount k", ":400000");
+    verify();
+}
+
+COMMAND_TEST(test_paged_strings__a_rename_pages_only_what_fits)
+{
+    set_long_string("longest", VALUE_BYTES_MAX);
+    EXPECT("rename longest other", "+OK");
+    set_long_string("k", 100000);
+    fixture.source.txn.setting.is_full = true;
+    EXPECT("rename k full", "+OK");
+    assert_int_equal(pages(), 0);
+    fixture.source.txn.setting.is_full = false;
+    EXPECT("expire full 100", ":1");
+    EXPECT("rename full k", "+OK");
+    assert_int_equal(pages(), 25);
+    EXPECT("ttl k", ":100");
+    EXPECT("exists full", ":0");
+    verify();
+}
+
+COMMAND_TEST(test_paged_strings__a_new_string_is_paged_only_if_that_saves_space)
+{
+    EXPECT("setbit sparse 799999 1", ":0");
+    EXPECT("bitop not dense sparse", ":100000");
+    assert_int_equal(pages(), 1);
+    EXPECT("bitop not inverse dense", ":100000");
+    EXPECT("copy sparse twin", ":1");
+    assert_int_equal(pages(), 3);
+    EXPECT("setbit dense 0 0", ":1");
+    EXPECT("copy dense whole", ":1");
+    assert_int_equal(pages(), 3 + 25);
+    EXPECT("bitcount whole", ":799998");
+    verify();
+}
+
 // Each format takes a key, two offsets and a small number, and may ignore the later ones.
 static const char *const formats[] = {"setbit %s %u 1",
                                       "setbit %s %u 0",
@@ -119,6 +178,7 @@ static const char *const formats[] = {"setbit %s %u 1",
                                       "getex %s ex 1%u",
                                       "set %s %u get",
                                       "strlen %s",
+                                      "mget a %s b",
                                       "ttl %s",
                                       "dump %s",
                                       "getdel %s",

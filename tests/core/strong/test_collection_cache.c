@@ -159,3 +159,12 @@ TEST_WITH(test_collection_cache__does_not_outlast_a_catch_up, NULL, broken_rule_
     assert_false(reads_a_page_that_no_store_has());
     broken_rule_goes_wrong(RULE_CLEAR_CACHE, reads_a_page_that_no_store_has);
 }
+
+TEST_WITH(test_collection_cache__wants_a_long_value_at_its_second_read, open_cache, close_cache)
+{
+    const uint64_t hash = hash64(slice_of_text("long"), 0);
+    assert_false(collection_cache_is_reread(&cache, hash));
+    collection_cache_forget_read(&cache, hash);
+    assert_false(collection_cache_is_reread(&cache, hash));
+    assert_true(collection_cache_is_reread(&cache, hash));
+}

@@ -5,11 +5,11 @@
 #include "core/txn/import_state.h"
 #include "core/txn/keys.h"
 
-#include <stdlib.h>
-
 struct stored {
     struct ordered_node node;
     struct record record;
+    struct shared *owner; // of this struct
+    bool is_checked;
     uint8_t bytes[];
 };
 
@@ -29,6 +29,16 @@ static enum err get(void *self, struct slice name, struct record *out)
     return ERR_OK;
 }
 
+static bool lend(void *self, struct slice name, uint64_t hash, struct txn_loan *out)
+{
+    struct memory_source *source = self;
+    struct stored *stored = source->lends ? stored_of(ordered_find(&source->records, name)) : NULL;
+    (void)hash;
+    if (stored != NULL)
+        *out = (struct txn_loan){&stored->record, stored->owner, &stored->is_checked};
+    return stored != NULL;
+}
+
 static enum err scan(void *self, struct slice first, struct slice end, txn_visit *visit,
                      void *context)
 {
@@ -44,7 +54,7 @@ static void drop(struct memory_source *source, struct stored *stored)
 {
     source->counts[store_key_kind(stored->node.key)]--;
     ordered_remove(&source->records, &stored->node);
-    free(stored);
+    shared_release(stored->owner);
 }
 
 static void write_record(void *self, const struct txn_write *write)
@@ -60,8 +70,10 @@ static void write_record(void *self, const struct txn_write *write)
             source->deleted = write->record.stamp.counter;
         return;
     }
-    stored = memory_new(sizeof *stored + write->name.length + write->record.value.length +
-                        write->record.done.length);
+    struct shared *owner = shared_new(sizeof *stored + write->name.length +
+                                      write->record.value.length + write->record.done.length);
+    stored = (void *)owner->bytes;
+    *stored = (struct stored){.owner = owner};
     uint8_t *at = stored->bytes;
     stored->record = write->record;
     stored->record.value = slice_copy_to(&at, write->record.value);
@@ -93,6 +105,7 @@ static bool is_quiet(void *self, struct slice key, uint64_t since)
 void memory_source_init(struct memory_source *source, uint64_t seed)
 {
     static const struct txn_source_ops ops = {.get = get,
+                                              .lend = lend,
                                               .scan = scan,
                                               .write = write_record,
                                               .flushed = flushed,

@@ -11,6 +11,7 @@ struct memory_source {
     size_t reads;                     // calls of `get`
     size_t writes;                    // calls of `write`
     uint64_t deleted;                 // the version counter of the last delete of a key
+    bool lends;                       // all records; false unless a test sets it
     struct rng rng;
     struct txn txn; // tests may change txn.setting, such as `now_ms`, between requests
 };

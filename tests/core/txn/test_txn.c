@@ -327,3 +327,36 @@ TXN_TEST(test_txn__a_request_that_must_queue_does_not_read_its_large_value)
     assert_int_equal(txn->error, ERR_BUSY);
     txn->setting.ops = own;
 }
+
+TXN_TEST(test_txn__a_long_value_is_borrowed_until_it_changes)
+{
+    static const uint8_t zeros[10000];
+    struct store_key key;
+    struct record record;
+    struct txn_loan loan;
+    struct txn *txn = &source.txn;
+    store_key_of_key(&key, 0, slice_of_text("k"));
+    struct slice name = store_key_slice(&key);
+    source.lends = true;
+    txn_put(txn, name, &(struct record){.value = slice_of(zeros, sizeof zeros)});
+    assert_int_equal(txn_commit(txn), ERR_OK);
+    assert_true(txn->setting.ops->lend(&source, name, 0, &loan));
+    const uint8_t *stored = loan.record->value.bytes;
+
+    assert_true(txn_get(txn, name, &record));
+    record.expiry_ms = txn->setting.now_ms + 1;
+    txn_put(txn, name, &record);
+    assert_true(txn_get(txn, name, &record));
+    assert_ptr_equal(record.value.bytes, stored);
+    txn_edit(txn, name, sizeof zeros, 1)[0] = 'x';
+    txn_abort(txn);
+    assert_memory_equal(stored, zeros, sizeof zeros);
+    assert_int_equal(loan.owner->references, 1);
+
+    // The source frees its record before it copies the write, which still points into it.
+    assert_true(txn_get(txn, name, &record));
+    txn_put(txn, name, &record);
+    assert_int_equal(txn_commit(txn), ERR_OK);
+    assert_true(txn_get(txn, name, &record));
+    assert_true(slice_equal(record.value, slice_of(zeros, sizeof zeros)));
+}

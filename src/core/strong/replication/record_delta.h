@@ -1,5 +1,5 @@
-// Replicates a change to a head or page of a collection, or to the TTL of a long string, as a delta
-// (base/delta.h) from the record that it replaces (rule 69).
+// Replicates a change to a head or page of a collection, or to a part or the TTL of a long string,
+// as a delta (base/delta.h) from the record that it replaces (rule 69).
 //
 // Invariants
 //  1. A delta exists only in the first transmission of a batch to the in-sync replicas, and in the
@@ -13,8 +13,11 @@
 
 // For a shorter record, reading the base would cost a replica more than the delta saves.
 #define RECORD_DELTA_BYTES_MIN 256u
-// A string must be this many times as long, because its base need not be in memory.
+// A string whose TTL changes must be this many times as long, because its base need not be in
+// memory.
 #define STRING_DELTA_FACTOR 32u
+// A longer string is paged when a part of it changes, so its last write has replaced all of it.
+#define EDITED_STRING_BYTES_MAX (32u << 10)
 // A base is warm for this long after it was written. A replica might have to read an older one from
 // its disk.
 #define RECORD_DELTA_WARM_US (UINT64_C(10) * 1000 * 1000)

@@ -155,9 +155,9 @@ static void add_cache(struct buf *out, const struct collection_cache *cache)
                    "Size limit of the cache of collections, a quarter of --memory.",
                    (double)cache->bytes_max);
     exposition_add(out, "brusio_cache_hits_total", EXPOSITION_COUNTER,
-                   "Records of collections that were read from the cache.", (double)cache->hits);
+                   "Pages and long strings that were read from the cache.", (double)cache->hits);
     exposition_add(out, "brusio_cache_misses_total", EXPOSITION_COUNTER,
-                   "Records of collections that were read from the store.", (double)cache->misses);
+                   "Pages and long strings that were read from the store.", (double)cache->misses);
 }
 
 static void add_integrity(struct buf *out, const struct integrity *integrity)
