@@ -83,8 +83,10 @@ enum err outcome_decode(struct slice bytes, struct write_outcome *out)
     out->is_condition = kind == WRITE_CONDITION;
     uint64_t time = cursor_left(&in) > 0 ? cursor_varint(&in) : 0;
     out->decided_ms = time & ~DISCARDED_BIT;
-    if (out->outcome == OUTCOME_CONFLICT && (time & DISCARDED_BIT) != 0)
+    if ((time & DISCARDED_BIT) != 0) {
+        in.failed |= out->outcome != OUTCOME_CONFLICT;
         out->outcome = OUTCOME_DISCARDED;
+    }
     return cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_CORRUPT;
 }
 
