@@ -1,6 +1,7 @@
 #include "sim/runs/replica_checks.h"
 
 #include "base/check.h"
+#include "core/map/shares.h"
 #include "core/strong/strong_state.h"
 #include "base/hash.h"
 #include "core/strong/storage/slot_sizes.h"
@@ -194,6 +195,15 @@ static size_t count_ranges(const struct cluster_sim *cluster)
     return cluster->sync_range_items != 0 ? records / cluster->sync_range_items : 0;
 }
 
+static bool has_promoted(const struct cluster_sim *cluster, uint64_t *fewest_awaited)
+{
+    uint64_t awaited = shares_count_awaited(&cluster->newest);
+    if (awaited >= *fewest_awaited)
+        return false;
+    *fewest_awaited = awaited;
+    return true;
+}
+
 struct replica_totals replica_checks_totals(const struct cluster_sim *cluster)
 {
     struct replica_totals totals = {0};
@@ -220,6 +230,7 @@ void replica_checks_scrub(struct cluster_sim *cluster)
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (cluster->nodes[i].host != NULL && host_scrub(cluster->nodes[i].host) == ERR_OK)
             node = &cluster->nodes[i];
+    uint64_t fewest_awaited = UINT64_MAX;
     // With a tiny memory account, reading the digests of many keyspaces takes a minute.
     size_t reading_attempts = attempts_max;
     for (size_t attempt = 0; node != NULL && attempt < attempts_max; attempt++) {
@@ -231,6 +242,9 @@ void replica_checks_scrub(struct cluster_sim *cluster)
             reading_attempts--;
             attempts_max++;
         }
+        // A catch-up that is still running leaves more digests to compare.
+        if (has_promoted(cluster, &fewest_awaited))
+            attempt = 0;
     }
     if (node != NULL)
         cluster_sim_violation(cluster, "the scrub or a repair of node %u does not end",
