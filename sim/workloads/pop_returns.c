@@ -273,8 +273,9 @@ void pop_returns_check(struct workload *workload, struct pop_returns *returns)
     if (slot_set_count(&workload->cluster->ledger.excused) > 0)
         return;
     returns->workload = workload;
-    returns->cut_client =
-        (struct redis_client){.node = workload_any_node(workload), .on_replies = ignore_replies};
+    returns->cut_client = (struct redis_client){.node = workload_any_node(workload),
+                                                .on_replies = ignore_replies,
+                                                .sends_one_segment = true};
     for (size_t i = 0; i < LOST_POPS; i++)
         was_pending[i] = lose_pop(returns, &lost_pops[i]);
     // With a tiny memory account, other commands would wait until the slow client has its reply.

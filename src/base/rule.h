@@ -59,7 +59,7 @@
     X(PROMPT_ACK, "prompt-ack")             /* a pop's reply is acknowledged before a reset */     \
     X(SEND_NOTES, "send-notes")             /* other members learn of a pop's delivery */          \
     X(WITHDRAW_NOTES, "withdraw-notes")     /* an unacknowledged reply loses its note */           \
-    X(SEPARATE_POPS, "separate-pops")       /* each pending pop has its own transaction */         \
+    X(SEPARATE_POPS, "separate-pops")       /* each pop of a request has its own record */         \
     X(FLUSH_POPS, "flush-pops")             /* a pop from before a flush does not return */        \
     X(AWAIT_PERMITS, "await-permits")       /* a stop waits for the pops that depend on it */      \
     X(DRAIN_REMOVED, "drain-removed")       /* a removal waits for the node's clients */           \
