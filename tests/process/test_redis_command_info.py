@@ -14,7 +14,7 @@ from differential.connection import Connection
 RECORDING = doc_pages.ROOT / "tests/formats/command-valkey-9.1.0.txt"
 # The other flags describe the server's internals, such as its speed or what it accepts while it loads.
 CLIENT_FLAGS = {b"+write", b"+readonly", b"+blocking", b"+pubsub", b"+movablekeys", b"+no_auth", b"+no_mandatory_keys"}
-NOT_IN_VALKEY = {"delex", "import", "sentinel", "xackdel", "xdelex"}
+NOT_IN_VALKEY = {"checked", "delex", "import", "sentinel", "xackdel", "xdelex"}
 # These administer Valkey's own users, modules, cluster and allocator.
 PARTLY_SUPPORTED = {"acl", "cluster", "latency", "memory", "module"}
 MISSING_SUBCOMMANDS = {"client|capa", "client|import-source", "client|pause", "client|unpause",

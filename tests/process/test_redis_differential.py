@@ -25,8 +25,8 @@ ROUND_COMMANDS = 60
 REPORTS_MAX = 5
 # These commands have no counterpart in Redis 7, write its files, end the connection, or make it a replica. Other suites
 # test them.
-NOT_COMPARED = {"BGSAVE", "DELEX", "DELIFEQ", "IMPORT", "PSYNC", "QUIT", "REPLCONF", "SAVE", "SHUTDOWN", "SYNC",
-                "WAITAOF"}
+NOT_COMPARED = {"BGSAVE", "CHECKED", "DELEX", "DELIFEQ", "IMPORT", "PSYNC", "QUIT", "REPLCONF", "SAVE", "SHUTDOWN",
+                "SYNC", "WAITAOF"}
 
 
 def seeds() -> range:

@@ -245,10 +245,8 @@ void ask_optimistic_write(struct exchange *exchange, struct request *request)
         return;
     }
     // When it expires is reckoned here, once, from the time at which it was asked.
-    uint64_t ttl_ms;
-    if (!lifetime_take(exchange, request, &ttl_ms))
+    if (!lifetime_take_expiry(exchange, request, &request->item.expiry_ms))
         return;
-    request->item.expiry_ms = ttl_ms != 0 ? host_utc_ms(exchange->front->host) + ttl_ms : 0;
     request->outcome_wait = OUTCOME_WAIT_IF_CONNECTED;
     conditions_ask(exchange, request, request->kind == REQUEST_PUT ? respond_put : respond_delete);
 }

@@ -17,7 +17,7 @@ static uint64_t read_ttl(struct slice text)
     return seconds;
 }
 
-bool lifetime_take(struct exchange *exchange, const struct request *request, uint64_t *ttl_ms)
+static bool take_ttl(struct exchange *exchange, const struct request *request, uint64_t *ttl_ms)
 {
     struct slice text = exchange_argument(exchange, "ttl");
     *ttl_ms = 0;
@@ -34,6 +34,35 @@ bool lifetime_take(struct exchange *exchange, const struct request *request, uin
                       "never expires",
                       REQUEST_TTL_S_MAX);
     return *ttl_ms != 0;
+}
+
+bool lifetime_take(struct exchange *exchange, const struct request *request, uint64_t *ttl_ms)
+{
+    if (exchange_argument(exchange, "expires").bytes == NULL)
+        return take_ttl(exchange, request, ttl_ms);
+    exchange_fail(exchange, 400, "invalid",
+                  "the parameter expires is for optimistic keyspaces only: pass ttl instead");
+    return false;
+}
+
+bool lifetime_take_expiry(struct exchange *exchange, const struct request *request,
+                          uint64_t *expiry_ms)
+{
+    struct slice text = exchange_argument(exchange, "expires");
+    uint64_t now_ms = host_utc_ms(exchange->front->host);
+    uint64_t ttl_ms;
+    if (!take_ttl(exchange, request, &ttl_ms))
+        return false;
+    *expiry_ms = ttl_ms != 0 ? now_ms + ttl_ms : 0;
+    if (text.bytes == NULL ||
+        (ttl_ms == 0 && request->kind == REQUEST_PUT && utc_time_parse(text, expiry_ms) == ERR_OK &&
+         *expiry_ms != 0 && *expiry_ms <= now_ms + REQUEST_TTL_S_MAX * UINT64_C(1000)))
+        return true;
+    exchange_fail(exchange, 400, "invalid",
+                  "expires must be a time such as 2026-03-01T12:30:00.250Z, at most %u seconds "
+                  "ahead, in a put without ttl",
+                  REQUEST_TTL_S_MAX);
+    return false;
 }
 
 void lifetime_append(struct buf *out, uint64_t expiry_ms)

@@ -8,6 +8,11 @@
 // and returns false if it is invalid.
 bool lifetime_take(struct exchange *exchange, const struct request *request, uint64_t *ttl_ms);
 
+// Reads the expiry time of a put in an optimistic keyspace from the query parameter `ttl` or
+// `expires`, or 0 if both are absent. Responds with 400 and returns false if it is invalid.
+bool lifetime_take_expiry(struct exchange *exchange, const struct request *request,
+                          uint64_t *expiry_ms);
+
 // Appends an expiry time as a UTC timestamp.
 void lifetime_append(struct buf *out, uint64_t expiry_ms);
 
