@@ -183,7 +183,7 @@ static enum err import_notes(struct import *import, const struct note_format *fo
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         return e;
     e = import_plan_take(plan, format, &import->source.file, detail);
-    if (e == ERR_OK && plan->count == 0)
+    if (e == ERR_OK && plan->count + plan->report.present == 0)
         e = fail_empty(&plan->report, format, detail);
     if (e != ERR_OK)
         return name_source(import, e, detail);

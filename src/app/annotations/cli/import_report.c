@@ -16,6 +16,7 @@ static void print_import_report_json(const long long sums[CHANNEL_SUMS],
         json_pack("{ss,sb}", "status", is_refused ? "refused" : "success", "dry_run", is_dry_run);
     for (size_t i = 0; i < CHANNEL_SUMS; i++)
         members_put(object, channel_sum_names[i], json_integer(sums[i]));
+    members_put_number(object, "present", report->present);
     members_put_number(object, "left_out", json_array_size(report->left_out));
     members_put(object, "reasons", json_incref(report->left_out));
     members_put_number(object, "private", json_array_size(report->private_notes));
@@ -101,6 +102,9 @@ void import_report_print(const struct session *session, const long long sums[CHA
     printf("%s %zu annotation%s: %lld created, %lld replaced, %lld unchanged\n",
            is_dry_run || is_refused ? "would import" : "imported", count, plural(count),
            sums[CHANNEL_CREATED], sums[CHANNEL_REPLACED], sums[CHANNEL_UNCHANGED]);
+    if (report->present > 0)
+        printf("%zu bookmark%s skipped: already in the channel\n", report->present,
+               plural(report->present));
     print_list(report->left_out, "item", " skipped");
     print_list(report->private_notes, "private item",
                " skipped (--with-private publishes them to all readers of the channel)");

@@ -117,6 +117,8 @@ static void add_attribute(void *context, struct slice name, struct slice value)
     struct bookmarks_reader *reader = context;
     if (slice_equal(name, slice_of_text("tags")))
         importer_split_tags(reader->importer, value, ',');
+    else if (slice_equal(name, slice_of_text("brusio_id")))
+        importer_append(&reader->importer->note.original, value);
     else
         importer_add_field(reader->importer, name, mark_value(name, value));
 }
@@ -344,7 +346,9 @@ static void write_bookmarks_note(struct export_output *output, const struct anno
                       (unsigned long long)annotation->modified_ms / 1000);
     if (annotation->has_rating) // browsers ignore this attribute
         buf_append_format(out, " RATING=\"%u\"", (unsigned)annotation->rating);
-    buf_append_slice(out, slice_of_text(" TAGS=\""));
+    buf_append_slice(out, slice_of_text(" BRUSIO_ID=\""));
+    annotation_id_append(out, &annotation->id);
+    buf_append_slice(out, slice_of_text("\" TAGS=\""));
     for (unsigned i = 0; i < annotation->tag_count; i++) {
         buf_append_slice(out, slice_of_text(i > 0 ? "," : ""));
         append_text(out, annotation->tags[i]);

@@ -47,7 +47,10 @@ struct entry {
 void import_plan_init(struct import_plan *plan, const uint8_t author[ANNOTATION_AUTHOR_BYTES],
                       struct slice channel, uint64_t now_ms)
 {
-    *plan = (struct import_plan){.channel = channel, .now_ms = now_ms, .indexes = json_object()};
+    *plan = (struct import_plan){.channel = channel,
+                                 .now_ms = now_ms,
+                                 .indexes = json_object(),
+                                 .present_ids = json_object()};
     struct import_report *report = &plan->report;
     report->left_out = json_array();
     report->private_notes = json_array();
@@ -78,6 +81,7 @@ void import_plan_release(struct import_plan *plan)
     json_decref(plan->report.warnings);
     json_decref(plan->report.unused_fields);
     json_decref(plan->indexes);
+    json_decref(plan->present_ids);
     buf_release(&plan->report.elsewhere);
     buf_release(&plan->entries);
     buf_release(&plan->order);
@@ -183,8 +187,13 @@ static uint64_t likeness_of(const struct annotation *annotation)
 enum err import_plan_add_stored(struct import_plan *plan, const struct annotation *stored,
                                 struct errmsg *problem)
 {
+    bool has_comma = false;
+    for (unsigned i = 0; i < stored->tag_count; i++)
+        has_comma |= memchr(stored->tags[i].bytes, ',', stored->tags[i].length) != NULL;
+    byte_keys_put(plan->present_ids, slice_of(&stored->id, sizeof stored->id),
+                  json_boolean(has_comma));
     if (memcmp(stored->id.author, plan->author, sizeof plan->author) != 0)
-        return ERR_OK;
+        return check_memory(plan, json_object_size(plan->present_ids), problem);
     struct entry *entry = find_or_add_entry(plan, &stored->id);
     plan->has_stored = entry->is_stored = true;
     entry->stored_created_ms = stored->created_ms;
@@ -332,6 +341,19 @@ static void merge(struct import_plan *plan, struct entry *entry, size_t place,
         warn_of_loss(plan, LOSS_REPEATED_ITEM, place, slice_of_text(text));
 }
 
+// Returns whether importing an exported bookmark as `id` would duplicate its original, or split one
+// of the original's tags at a comma.
+static bool is_present(const struct import_plan *plan, const struct source_note *note,
+                       const struct annotation_id *id)
+{
+    struct annotation_id original;
+    if (annotation_id_parse(buf_slice(&note->original), &original) != ERR_OK)
+        return false;
+    const json_t *has_comma =
+        byte_keys_get(plan->present_ids, slice_of(&original, sizeof original));
+    return has_comma != NULL && (json_is_true(has_comma) || !annotation_id_equal(id, &original));
+}
+
 // Assigns the annotation's id and adds the annotation to the import plan. Returns false, and sets
 // `reason`, if the note must be skipped.
 static bool add(struct import_plan *plan, const struct source_note *note,
@@ -341,6 +363,10 @@ static bool add(struct import_plan *plan, const struct source_note *note,
     uint64_t likeness = likeness_of(annotation);
     annotation->id = note->name.length > 0 ? as_own(plan, id_of_name(plan, buf_slice(&note->name)))
                                            : choose_id(plan, note, annotation, likeness);
+    if (is_present(plan, note, &annotation->id)) {
+        plan->report.present++;
+        return true;
+    }
     if (note->parent.length > 0)
         annotation->replies_to = id_of_name(plan, buf_slice(&note->parent));
     if (annotation_check(annotation, &problem) != ERR_OK) {

@@ -16,6 +16,7 @@
 //  5. Private notes are skipped unless `with_private` is set. These are notes that are marked
 //     private, that link to a local file, that contain a URL with credentials, or that have a
 //     password field.
+//  6. A bookmark that Brusio has exported creates no annotation in a channel that has its original.
 //
 // This module does no I/O.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_IMPORT_PLAN_H
@@ -31,6 +32,7 @@ struct import_report {
     json_t *private_notes;
     json_t *warnings;            // problems with notes that were imported nevertheless
     json_t *unused_fields;       // maps a field name to the number of values not imported
+    size_t present;              // exported bookmarks whose annotation the channel still has
     struct buf elsewhere;        // URL of further notes that the file links to but does not contain
     struct import_losses losses; // those of the entries above that drop or change data
 };
@@ -49,10 +51,11 @@ struct import_plan {
 
     const char *unit; // the word for a position in the report, such as "line" or "item"
     size_t rows;
-    bool has_stored;    // the channel has annotations of the importing user
-    struct buf entries; // an array with one entry per id, in the file or in the channel
-    json_t *indexes;    // maps an id to its index in `entries`
-    struct buf order;   // an array of the indexes of the file's entries, in file order
+    json_t *present_ids; // maps each id in the channel to whether a tag there contains a comma
+    bool has_stored;     // the channel has annotations of the importing user
+    struct buf entries;  // an array with one entry per id, in the file or in the channel
+    json_t *indexes;     // maps an id to its index in `entries`
+    struct buf order;    // an array of the indexes of the file's entries, in file order
 };
 
 void import_plan_init(struct import_plan *plan, const uint8_t author[ANNOTATION_AUTHOR_BYTES],

@@ -24,9 +24,9 @@ enum {
 static void for_each_buf(struct importer *importer, void (*apply)(struct buf *buf))
 {
     struct source_note *note = &importer->note;
-    struct buf *const bufs[] = {&note->name,     &note->parent,  &note->link, &note->title,
-                                &note->quote,    &note->text,    &note->via,  &note->tags,
-                                &note->warnings, &note->bad_time};
+    struct buf *const bufs[] = {&note->name,  &note->parent,   &note->original, &note->link,
+                                &note->title, &note->quote,    &note->text,     &note->via,
+                                &note->tags,  &note->warnings, &note->bad_time};
     for (size_t i = 0; i < sizeof bufs / sizeof(struct buf *); i++)
         apply(bufs[i]);
     for (size_t i = 0; i < IMPORTER_CHOICES; i++) {

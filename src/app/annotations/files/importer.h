@@ -33,6 +33,8 @@ struct source_note {
     const char *fault; // why the row cannot be read, such as "has too many cells"; or NULL
     struct buf name;   // the id that the source program assigned, if any
     struct buf parent; // the `name` of the note that this one replies to
+    // The ID of the annotation from which Brusio has exported this bookmark, if any.
+    struct buf original;
     struct buf link;
     struct buf title; // title of the linked page
     struct buf quote; // passage quoted from the linked page

@@ -1,6 +1,6 @@
 // POST /v1/annotation-files converts another program's file into annotations to import.
 //
-// The handler first collects the user's existing annotations in the channel, so that a file that
+// The handler first collects the existing annotations in the channel, so that a file that
 // was imported before yields the same IDs and versions. It then parses the file on the worker
 // thread.
 #include "app/annotations/annotation_jsonld.h"
@@ -63,10 +63,11 @@ static void write_response(struct convert_work *work)
     struct buf *out = &work->response;
     buf_append_slice(out, slice_of_text("{\"status\":\"success\",\"report\":"));
     members_write(out,
-                  json_pack("{so,so,so,sO,so}", "left_out", list_json(report->left_out), "private",
-                            list_json(report->private_notes), "warnings",
+                  json_pack("{so,so,so,sO,so,sI}", "left_out", list_json(report->left_out),
+                            "private", list_json(report->private_notes), "warnings",
                             list_json(report->warnings), "unused_fields", report->unused_fields,
-                            "losses", import_losses_json(&report->losses)));
+                            "losses", import_losses_json(&report->losses), "present",
+                            (json_int_t)report->present));
     buf_append_slice(out, slice_of_text(",\"items\":["));
     for (size_t i = 0; i < work->plan.count && !out->overflown; i++) {
         struct annotation annotation;
@@ -213,8 +214,6 @@ void handle_annotation_file_convert(struct exchange *exchange)
         return;
     work->scan.visit = add_stored;
     work->scan.end = submit;
-    work->scan.prefix_length = ANNOTATION_AUTHOR_BYTES;
-    memcpy(work->scan.prefix, work->target.id.author, ANNOTATION_AUTHOR_BYTES);
     if (has_family)
         annotation_scan_begin(exchange, target.family, work->plan.channel);
     else
