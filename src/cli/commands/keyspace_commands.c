@@ -5,6 +5,7 @@
 #include "cli/client/device_list.h"
 #include "cli/session/key_pages.h"
 #include "cli/client/keyspace_list.h"
+#include "cli/commands/consequences.h"
 #include "json/members.h"
 
 #include <inttypes.h>
@@ -295,6 +296,9 @@ enum exit_code keyspaces_change_command(struct session *session)
          ~(OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_JSON) | OPTION_BIT(OPTION_YES))) == 0)
         return session_usage(
             session, "nothing to change: use an option such as --strategy or --min-in-sync");
+    const char *strategy = session->options.text[OPTION_STRATEGY];
+    if (strategy != NULL && strcmp(strategy, "consistent") == 0)
+        consequences_print_for_sharding(session, session->words[0]);
     enum exit_code code =
         spreads_primaries(&session->options) ? confirm_sharding(session) : EXIT_CODE_OK;
     if (code != EXIT_CODE_OK)

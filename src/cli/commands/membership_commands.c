@@ -1,6 +1,7 @@
 #include "cli/commands/membership_commands.h"
 
 #include "base/number.h"
+#include "cli/commands/consequences.h"
 #include "cli/commands/membership.h"
 
 #include <stdio.h>
@@ -28,6 +29,7 @@ enum exit_code nodes_remove_command(struct session *session)
     struct errmsg detail = {0};
     if (!number_parse(session->words[0], 0, INT64_MAX, &id))
         return session_usage(session, "'%s' is not a node id", session->words[0]);
+    consequences_print_for_node(session, "remove", id);
     if (!session_confirm(
             session,
             "Permanently remove node %llu from the cluster? Its process will exit, and its data "

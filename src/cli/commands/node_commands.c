@@ -2,7 +2,9 @@
 
 #include "base/number.h"
 #include "cli/client/keyspace_list.h"
+#include "cli/commands/consequences.h"
 #include "cli/util/interrupt.h"
+#include "model/keyspace.h"
 #include "model/node_set.h"
 
 enum { RESOLVE_POLLS = 100, RESOLVE_POLL_MS = 100 };
@@ -245,6 +247,7 @@ enum exit_code fail_command(struct session *session)
     if (!number_parse(session->words[0], 0, INT64_MAX, &id))
         return session_usage(session, "'%s' is not a node id", session->words[0]);
     struct errmsg detail = {0};
+    consequences_print_for_node(session, "fail", id);
     enum err e = node_fail(&session->client, id, &detail);
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
@@ -361,6 +364,8 @@ enum exit_code strategy_command(struct session *session)
                              "--replication-factor applies only to the strategy 'consistent'");
     struct errmsg detail = {0};
     struct copies copies = {0};
+    if (!full)
+        consequences_print_for_sharding(session, KEYSPACE_DEFAULT);
     enum err e = strategy_set(&session->client, strategy, factor, &copies, &detail);
     if (e != ERR_OK)
         return session_fail(session, e, &detail);

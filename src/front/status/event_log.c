@@ -8,6 +8,7 @@ struct update {
     struct event_log *event_log;
     const struct cluster_map *map;
     uint64_t wall_ms;
+    bool is_late;
 };
 
 const char *cluster_event_kind_name(enum cluster_event_kind kind)
@@ -65,8 +66,11 @@ __attribute__((format(printf, 4, 5))) static void record(const struct update *up
     struct event_log *event_log = update->event_log;
     uint64_t number = ++event_log->last;
     struct cluster_event *event = &event_log->events[number % EVENT_LOG_MAX];
-    *event = (struct cluster_event){
-        .number = number, .time_ms = update->wall_ms, .kind = kind, .node = node};
+    *event = (struct cluster_event){.number = number,
+                                    .time_ms = update->wall_ms,
+                                    .is_late = update->is_late,
+                                    .kind = kind,
+                                    .node = node};
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(event->text, sizeof event->text, format, arguments);
@@ -305,7 +309,7 @@ static void begin(const struct update *update, node_id self)
 }
 
 void event_log_update(struct event_log *event_log, const struct cluster_map *map, node_id self,
-                      uint64_t wall_ms)
+                      bool has_lease, uint64_t wall_ms)
 {
     struct update update = {.event_log = event_log, .map = map, .wall_ms = wall_ms};
     if (map->epoch == event_log->epoch)
@@ -313,6 +317,8 @@ void event_log_update(struct event_log *event_log, const struct cluster_map *map
     if (event_log->epoch == 0) {
         begin(&update, self);
     } else {
+        update.is_late = !has_lease && (!event_log->had_lease ||
+                                        node_set_has(cluster_map_in_state(map, NODE_DOWN), self));
         for (node_id id = 1; id <= NODES_MAX; id++)
             compare_node(&update, id);
         compare_voters(&update);
@@ -327,5 +333,6 @@ void event_log_update(struct event_log *event_log, const struct cluster_map *map
     update_moves(&update);
     remember_keyspaces(event_log, map);
     event_log->voters = map->voters;
+    event_log->had_lease |= has_lease;
     event_log->epoch = map->epoch;
 }

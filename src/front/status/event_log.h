@@ -37,6 +37,7 @@ enum cluster_event_kind {
 struct cluster_event {
     uint64_t number; // consecutive, starting at 1
     uint64_t time_ms;
+    bool is_late; // the event may have happened long before `time_ms`, when this node learned of it
     enum cluster_event_kind kind;
     node_id node; // NODE_NONE if the event is not about a node
     char text[CLUSTER_EVENT_TEXT_BYTES];
@@ -65,6 +66,7 @@ struct event_log {
     uint32_t lease_ms;
     uint32_t time_limit_ms;
     node_set voters;
+    bool had_lease; // at any update
     struct shares shares;
     // The number of slot replicas whose data still has to be copied to live nodes, and the peak of
     // that number since it was last 0. Together they give the progress of the copying.
@@ -75,9 +77,10 @@ struct event_log {
 };
 
 // Records the differences between `map` and the previous cluster map. Does nothing if the epoch is
-// unchanged. `self` is this node's id.
+// unchanged. `self` is this node's id. Events are late if this node has no lease because it has
+// just started or is marked as down.
 void event_log_update(struct event_log *event_log, const struct cluster_map *map, node_id self,
-                      uint64_t wall_ms);
+                      bool has_lease, uint64_t wall_ms);
 
 // Returns the event with this number, or NULL if the log does not hold it. The pointer is valid
 // until the next update.

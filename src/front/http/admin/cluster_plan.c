@@ -131,6 +131,83 @@ static unsigned count_final_shards(const struct map_keyspace *keyspace)
     return count;
 }
 
+// Returns whether the node is down and some slot has its data only on such nodes.
+static bool has_last_copy(const struct cluster_map *map, node_id node)
+{
+    node_set down = cluster_map_in_state(map, NODE_DOWN);
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
+            node_set in_sync = map->keyspaces[i].sets[j].in_sync;
+            if (node_set_has(in_sync, node) && (in_sync & ~down) == 0)
+                return true;
+        }
+    return false;
+}
+
+static void append_removal(struct buf *out, const struct plan *plan)
+{
+    node_id node = plan->change.node;
+    if (has_last_copy(plan->map, node))
+        buf_append_format(out, "Node %u is down, and cannot leave the cluster yet.", node);
+    else if (plan->dry_run.moves == 0)
+        buf_append_format(out,
+                          "Node %u will leave the cluster immediately, because other nodes already "
+                          "have its data.",
+                          node);
+    else if (node_set_has(cluster_map_live(plan->map), node))
+        buf_append_format(out,
+                          "Node %u will keep serving until other nodes have copied its data, and "
+                          "will then leave the cluster.",
+                          node);
+    else
+        buf_append_format(out,
+                          "Node %u will leave the cluster, and the other replicas will supply the "
+                          "data for its replacements.",
+                          node);
+}
+
+static void add_placement_consequences(json_t *list, const struct plan *plan)
+{
+    const struct map_keyspace *before = cluster_map_keyspace(plan->map, plan->change.keyspace);
+    const struct map_keyspace *after =
+        cluster_map_keyspace(&plan->dry_run.map, plan->change.keyspace);
+    struct tolerance tolerance;
+    tolerance_of(&plan->dry_run.map, after, &tolerance);
+    if (keyspace_has_one_primary(&before->keyspace))
+        members_append(list, json_string("Commands such as MSET and RENAME, transactions and "
+                                         "scripts will fail unless their keys share a hash tag."));
+    if (tolerance.wanted > 1 && tolerance.needed >= tolerance.wanted)
+        members_append(list, json_string("While a node is down, its keys will accept no writes "
+                                         "until they have been copied to another node."));
+    else if (tolerance.wanted == 2)
+        members_append(list, json_string("While a node is down, a single copy may acknowledge a "
+                                         "write, which is lost if that disk fails."));
+}
+
+// Returns the effects on clients, as sentences that the web page and the command line show.
+static json_t *consequences_json(const struct plan *plan)
+{
+    const struct change *change = &plan->change;
+    json_t *list = json_array();
+    if (change->kind == CHANGE_STRATEGY && change->strategy == STRATEGY_CONSISTENT)
+        add_placement_consequences(list, plan);
+    else if (change->kind == CHANGE_FAIL)
+        members_append(list, json_sprintf("Node %u will close its Redis connections and ports "
+                                          "during the drill, so its clients need another node.",
+                                          change->node));
+    else if (change->kind == CHANGE_REMOVE && has_last_copy(plan->map, change->node))
+        members_append(list, json_sprintf("No running node has a copy of some keys of node %u. "
+                                          "They stay unavailable, and the removal waits, until it "
+                                          "returns.",
+                                          change->node));
+    else if (change->kind == CHANGE_REMOVE &&
+             !node_set_has(cluster_map_in_state(plan->map, NODE_DOWN), change->node))
+        members_append(list, json_sprintf("The process of node %u will exit, so its clients need "
+                                          "another node.",
+                                          change->node));
+    return list;
+}
+
 static void append_change(struct buf *out, const struct plan *plan)
 {
     const struct change *change = &plan->change;
@@ -144,14 +221,7 @@ static void append_change(struct buf *out, const struct plan *plan)
     } else if (change->kind == CHANGE_RECOVER) {
         buf_append_format(out, "Node %u will catch up and serve again.", change->node);
     } else if (change->kind == CHANGE_REMOVE) {
-        buf_append_format(
-            out,
-            plan->dry_run.moves > 0
-                ? "Node %u will keep serving until other nodes have copied its data, and "
-                  "will then leave the cluster."
-                : "Node %u will leave the cluster immediately, because other nodes already "
-                  "have its data.",
-            change->node);
+        append_removal(out, plan);
     } else if (change->kind == CHANGE_STRATEGY) {
         buf_append_format(out, "With this placement of keyspace \"%s\", ", keyspace->keyspace.name);
         replica_counts_append_text(out, keyspace);
@@ -206,13 +276,15 @@ static json_t *plan_json(const struct plan *plan)
     buf_init(&text, PLAN_TEXT_BYTES_MAX);
     cluster_state_worst(&plan->dry_run.map, &worst, &tolerance);
     append_change(&text, plan);
-    append_moves(&text, plan);
+    if (plan->change.kind != CHANGE_REMOVE || !has_last_copy(plan->map, plan->change.node))
+        append_moves(&text, plan);
     buf_append_format(&text, " After the change, ");
     cluster_state_append_tolerance(&text, "the cluster", &plan->dry_run.map, &tolerance);
     buf_append_format(&text, ".");
     json_t *answer = exchange_success();
     members_put(answer, "possible", json_true());
     members_put(answer, "sentence", members_new_string("", buf_slice(&text)));
+    members_put(answer, "consequences", consequences_json(plan));
     members_put(answer, "served", json_boolean(tolerance_is_served(&tolerance)));
     members_put_number(answer, "may_fail", tolerance_nodes(&tolerance));
     members_put_number(answer, "moves", plan->dry_run.moves);

@@ -25,6 +25,12 @@ struct view {
     unsigned problem_count;
 };
 
+// A member that is cut off has an outdated cluster map, in which dead nodes are still up.
+static bool is_cut_off(const struct view *view)
+{
+    return view->status.cut_off_us > 0 && !view->status.roams;
+}
+
 // --- text fragments
 
 static json_t *take_text(struct buf *text)
@@ -167,6 +173,10 @@ static json_t *reason_json(const struct view *view, const struct map_node *node,
     if (health == HEALTH_SYNCING && missing_mib > 0)
         return json_sprintf("it cannot copy its slots, because it lacks at least %llu MiB of space",
                             missing_mib);
+    if (health == HEALTH_UP && node->id == view->status.self && is_cut_off(view))
+        return json_string("it is running, but cannot serve while it is cut off");
+    if (health == HEALTH_DOWN && node->leaving)
+        return json_string("it is down, and its removal waits until other nodes have its data");
     char lag[WARNING_BYTES_MAX];
     if (health == HEALTH_SYNCING && awaited == 0 && warning_of_lag(&view->status, node->id, lag))
         return json_sprintf("it is catching up: %s", lag);
@@ -203,6 +213,7 @@ static json_t *node_json(const struct view *view, const struct map_node *node)
     members_put_number(object, "node_id", node->id);
     members_put(object, "state", json_string(HEALTH_NAMES[health]));
     members_put(object, "reason", reason_json(view, node, health));
+    members_put(object, "leaving", json_boolean(node->leaving));
     members_put(object, "since", members_new_time(view->event_log->nodes[node->id].since_ms));
     members_put(object, "http_address", address_to_json(node->http_address));
     members_put(object, "peer_address", address_to_json(node->peer_address));
@@ -217,14 +228,20 @@ static json_t *node_json(const struct view *view, const struct map_node *node)
 
 // --- keyspaces
 
-static json_t *state_strong_json(const struct cluster_map *map, const struct map_keyspace *keyspace)
+static json_t *state_strong_json(const struct view *view, const struct map_keyspace *keyspace)
 {
     struct tolerance tolerance;
     struct buf reason;
     buf_init(&reason, TEXT_BYTES_MAX);
-    tolerance_of(map, keyspace, &tolerance);
-    buf_append_format(&reason, "%u of %u copies in sync; ", tolerance.copies, tolerance.wanted);
-    cluster_state_append_tolerance(&reason, "the keyspace", map, &tolerance);
+    tolerance_of(view->map, keyspace, &tolerance);
+    if (is_cut_off(view)) {
+        tolerance.votes = 0;
+        buf_append_format(&reason, "this node is cut off, so it cannot serve the keyspace, and "
+                                   "does not know whether other nodes can");
+    } else {
+        buf_append_format(&reason, "%u of %u copies in sync; ", tolerance.copies, tolerance.wanted);
+        cluster_state_append_tolerance(&reason, "the keyspace", view->map, &tolerance);
+    }
     json_t *object = json_object();
     members_put(object, "name", json_string(keyspace->keyspace.name));
     members_put(object, "mode", json_string("strong"));
@@ -242,11 +259,14 @@ static json_t *state_strong_json(const struct cluster_map *map, const struct map
 
 // Returns the health of an optimistic (eventually consistent) keyspace. Every member stores a copy
 // and can serve it alone.
-static json_t *state_optimistic_json(const struct cluster_map *map,
+static json_t *state_optimistic_json(const struct view *view,
                                      const struct optimistic_keyspace *keyspace)
 {
-    unsigned copies = node_set_count(cluster_map_members(map));
-    unsigned available = copies - node_set_count(cluster_map_in_state(map, NODE_DOWN));
+    node_set members = cluster_map_members(view->map);
+    node_set missing =
+        cluster_map_in_state(view->map, NODE_DOWN) | (is_cut_off(view) ? view->status.unheard : 0);
+    unsigned copies = node_set_count(members);
+    unsigned available = node_set_count(members & ~missing);
     unsigned may_fail = available > 0 ? available - 1 : 0;
     struct buf reason;
     buf_init(&reason, TEXT_BYTES_MAX);
@@ -466,10 +486,10 @@ json_t *cluster_state_to_json(const struct front *front)
         members_append(nodes, node_json(&view, &view.map->nodes[i]));
     for (unsigned i = 0; i < view.map->keyspace_count; i++)
         if (!keyspace_is_reserved(view.map->keyspaces[i].keyspace.name))
-            members_append(keyspaces, state_strong_json(view.map, &view.map->keyspaces[i]));
+            members_append(keyspaces, state_strong_json(&view, &view.map->keyspaces[i]));
     for (unsigned i = 0; i < view.map->optimistic_count; i++)
         if (!keyspace_is_reserved(view.map->optimistic[i].name))
-            members_append(keyspaces, state_optimistic_json(view.map, &view.map->optimistic[i]));
+            members_append(keyspaces, state_optimistic_json(&view, &view.map->optimistic[i]));
     return answer;
 }
 
@@ -478,6 +498,7 @@ json_t *cluster_event_to_json(const struct cluster_event *event)
     json_t *object = json_object();
     members_put_number(object, "number", event->number);
     members_put(object, "time", members_new_time(event->time_ms));
+    members_put(object, "late", json_boolean(event->is_late));
     members_put(object, "kind", json_string(cluster_event_kind_name(event->kind)));
     members_put(object, "node_id", node_to_json(event->node));
     members_put(object, "sentence", json_string(event->text));

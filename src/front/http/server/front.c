@@ -71,7 +71,8 @@ void front_look_at_map(struct front *front)
     struct event_log *event_log = &front->event_log;
     const struct cluster_map *map = host_map(front->host);
     uint64_t number = event_log->last;
-    event_log_update(event_log, map, host_status(front->host).self,
+    struct node_status status = host_status(front->host);
+    event_log_update(event_log, map, status.self, status.lease_held,
                      front->clock.ops->wall_ms(front->clock.self));
     while (number < event_log->last) {
         const struct cluster_event *event = event_log_get(event_log, ++number);

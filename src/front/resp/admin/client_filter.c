@@ -194,6 +194,8 @@ static bool apply_to(const struct client_filter *filter, struct client *client, 
         return false;
     if (filter->action != ACTION_LIST)
         return control(filter, client);
+    if (filter->marks_anonymous && !client_has_token(client))
+        buf_append_format(answer, "token=none ");
     client_filter_describe(answer, client);
     return false;
 }
@@ -212,12 +214,14 @@ static uint64_t apply_to_ids(struct resp *resp, const struct client_filter *filt
     return count;
 }
 
-void client_filter_apply(struct resp *resp, struct slice encoded, struct buf *answer)
+static void apply_encoded(struct resp *resp, struct slice encoded, bool marks_anonymous,
+                          struct buf *answer)
 {
     struct client_filter filter;
     uint64_t count = 0;
     if (!client_filter_decode(encoded, &filter))
         return;
+    filter.marks_anonymous = marks_anonymous;
     if (filter.ids.bytes != NULL)
         count = apply_to_ids(resp, &filter, answer);
     else
@@ -225,4 +229,14 @@ void client_filter_apply(struct resp *resp, struct slice encoded, struct buf *an
             count += apply_to(&filter, LIST_ITEM(at, struct client, link), answer);
     if (filter.action != ACTION_LIST)
         buf_append_varint(answer, count);
+}
+
+void client_filter_apply(struct resp *resp, struct slice encoded, struct buf *answer)
+{
+    apply_encoded(resp, encoded, false, answer);
+}
+
+void client_filter_report(struct resp *resp, struct slice encoded, struct buf *answer)
+{
+    apply_encoded(resp, encoded, true, answer);
 }

@@ -23,6 +23,7 @@ struct client_filter {
     struct slice address;
     struct slice local_address;
     struct slice user;
+    bool marks_anonymous; // only for client_filter_report, and not encoded
     // These two fields are set by client_filter_restrict.
     uint64_t caller_id;
     struct slice owner; // the name of the token with which the connection must have logged in
@@ -42,6 +43,10 @@ bool client_filter_decode(struct slice encoded, struct client_filter *out);
 // otherwise the number of affected connections as a varint. Ignores a malformed filter.
 // Only a filter without `ids` examines all connections.
 void client_filter_apply(struct resp *resp, struct slice encoded, struct buf *answer);
+
+// Like client_filter_apply, for the web page. A line also has the field "token=none" if the
+// connection has not logged in, which CLIENT LIST shows as the user "default".
+void client_filter_report(struct resp *resp, struct slice encoded, struct buf *answer);
 
 bool client_filter_may_control(const struct client *caller, const struct client *other);
 

@@ -57,7 +57,7 @@ static bool write_node_report(struct resp *resp, struct slice question, struct w
         write_command_totals(out, resp->stats);
         return true;
     case SURVEY_CLIENTS:
-        client_filter_apply(resp, cursor_bytes(&in, cursor_left(&in)), &out->bytes);
+        client_filter_report(resp, cursor_bytes(&in, cursor_left(&in)), &out->bytes);
         return true;
     case SURVEY_CROSS_SLOT:
         cross_slot_report(&resp->stats->cross_slot, resp->run_us, &out->bytes);

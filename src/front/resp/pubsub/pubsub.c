@@ -136,7 +136,7 @@ static void measure_publish(struct client *client, const struct query *query)
     struct cursor in = cursor_of(buf_slice(&query->body));
     stats_of(client->resp->stats, client->profile.recent)->total_us += duration_us;
     for (size_t i = 0; i < query->item_count; i++)
-        host_count_operation(client->resp->host, CLASS_OTHER, false, duration_us);
+        host_count_operation(client->resp->host, CLASS_WRITE, false, duration_us);
     CHECK(query->item_count > 0);
     if (!slowlog_is_slow(slowlog, duration_us / query->item_count))
         return;

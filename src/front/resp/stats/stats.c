@@ -49,18 +49,23 @@ uint64_t stats_lap(struct client *client)
     return duration_us;
 }
 
-// A script counts as a write, unless its command is read-only.
+// Publishing counts as a write. So does a script, unless its command is read-only.
 static enum operation_class class_of(unsigned flags)
 {
-    return (flags & (WRITES | SCRIPTED)) != 0 ? CLASS_WRITE
-           : (flags & READS) != 0             ? CLASS_READ
-                                              : CLASS_OTHER;
+    return (flags & (WRITES | SCRIPTED | PUBLISHES)) != 0 ? CLASS_WRITE
+           : (flags & READS) != 0                         ? CLASS_READ
+                                                          : CLASS_OTHER;
 }
 
 void stats_reject(struct client *client, const struct command *command)
 {
     stats_of(client->resp->stats, command)->rejected++;
     host_count_operation(client->resp->host, class_of(command_run_flags(command)), true, 0);
+}
+
+void stats_reject_unresolved(struct client *client)
+{
+    host_count_operation(client->resp->host, CLASS_OTHER, true, 0);
 }
 
 void stats_begin(struct client *client, const struct command *command)

@@ -81,6 +81,8 @@ struct command_stats *stats_of(struct stats *stats, const struct command *comman
 void stats_begin(struct client *client, const struct command *command);
 // Counts a command that was refused before it started.
 void stats_reject(struct client *client, const struct command *command);
+// Counts a command that is unknown or malformed, or that a client has sent before logging in.
+void stats_reject_unresolved(struct client *client);
 // Returns the time since the client's measurement started, and restarts it.
 uint64_t stats_lap(struct client *client);
 // Counts the errors in new replies. If the Redis server has run the command itself, an error also

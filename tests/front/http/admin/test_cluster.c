@@ -75,6 +75,8 @@ TEST_WITH(test_cluster__reports_its_health, testbed_setup, testbed_teardown)
     t->host.status.cut_off_us = 5;
     answer = ask(t, "GET /v1/cluster");
     assert_string_equal(text_of(answer, "state"), "cut_off");
+    keyspace = json_array_get(json_object_get(answer, "keyspaces"), 0);
+    assert_non_null(strstr(text_of(keyspace, "reason"), "this node is cut off"));
     json_decref(answer);
 }
 
@@ -163,6 +165,22 @@ TEST_WITH(test_cluster__logs_events, testbed_setup, testbed_teardown)
     json_decref(answer);
 }
 
+TEST_WITH(test_cluster__marks_events_that_it_learns_without_a_lease, testbed_setup,
+          testbed_teardown)
+{
+    struct testbed *t = *state;
+    t->host.status.lease_held = false;
+    json_decref(ask(t, "GET /v1/cluster/events"));
+    for (int has_lease = 0; has_lease <= 1; has_lease++) {
+        t->host.status.lease_held = has_lease;
+        set_state(t, 2, has_lease ? NODE_UP : NODE_DOWN);
+        json_t *answer = ask(t, "GET /v1/cluster/events");
+        const json_t *newest = json_array_get(json_object_get(answer, "events"), 0);
+        assert_int_equal(json_is_true(json_object_get(newest, "late")), !has_lease);
+        json_decref(answer);
+    }
+}
+
 static void set_primary(struct testbed *t, node_id node)
 {
     struct map_keyspace *keyspace = &t->host.map.keyspaces[0];
@@ -238,6 +256,25 @@ TEST_WITH(test_cluster__predicts_the_effect_of_a_change, testbed_setup, testbed_
         json_decref(answer);
     }
     assert_int_equal(t->host.request_count, 0);
+}
+
+static void expect_consequence(struct testbed *t, const char *target, const char *part)
+{
+    json_t *answer = ask(t, target);
+    const json_t *first = json_array_get(json_object_get(answer, "consequences"), 0);
+    assert_non_null(first);
+    assert_non_null(strstr(json_string_value(first), part));
+    json_decref(answer);
+}
+
+TEST_WITH(test_cluster__names_the_consequences_for_clients, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    t->host.map.voters = 7;
+    expect_consequence(t, "GET /v1/cluster/plan?fail=2", "close its Redis connections");
+    t->host.map.keyspaces[0].sets[0].in_sync = node_bit(2);
+    set_state(t, 2, NODE_DOWN);
+    expect_consequence(t, "GET /v1/cluster/plan?remove=2", "the removal waits");
 }
 
 TEST_WITH(test_cluster__plans_one_change_at_a_time, testbed_setup, testbed_teardown)
