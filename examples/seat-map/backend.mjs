@@ -72,7 +72,10 @@ export async function serve({ port, urls, token }) {
     const server = createServer(async (request, response) => {
         /** @type {Reply} */
         const reply = await route(bookings, request).catch((error) => failure(503, error.message));
-        response.writeHead(reply.status, { "Content-Type": `${reply.type ?? "text/plain"}; charset=utf-8` });
+        response.writeHead(reply.status, {
+            "Content-Type": `${reply.type ?? "text/plain"}; charset=utf-8`,
+            "X-Seat-Map": "1",
+        });
         response.end(reply.body);
     });
     await once(server.listen(port, "127.0.0.1"), "listening");

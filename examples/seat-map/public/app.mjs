@@ -16,6 +16,8 @@ let view = { seats: {}, edits: [], paused: false };
 /** @type {string | undefined} The seat whose booking is about to be moved or cancelled. */
 let selected;
 let problem = "Connecting.";
+/** @type {Set<string>} The seats whose new edit the view does not show yet. */
+const saving = new Set();
 
 /**
  * @param {string} tag
@@ -62,16 +64,28 @@ function draw() {
     drawStatus();
 }
 
+/** @param {View} next */
+function show(next) {
+    view = next;
+    draw();
+}
+
 /** @param {string} [to] The new seat. Without one, the selected booking is cancelled. */
 function save(to) {
     const edit = selected ? { ...view.seats[selected], from: selected, to } : { name: nameField.value, to };
     selected = undefined;
-    outbox.add(edit).catch((error) => alert(`This phone cannot save the booking: ${error.message}`));
+    if (to) saving.add(to);
+    outbox
+        .add(edit)
+        .then(outbox.view)
+        .then(show, (error) => alert(`This phone cannot save the booking: ${error.message}`))
+        .finally(() => to && saving.delete(to));
     navigator.storage.persist();
 }
 
 /** @param {string} seat */
 function tap(seat) {
+    if (saving.has(seat)) return;
     if (view.seats[seat].booking) selected = seat === selected ? undefined : seat;
     else if (selected || nameField.reportValidity()) save(seat);
     draw();
@@ -95,10 +109,7 @@ function start() {
     nameField.oninput = () => localStorage.setItem("name", nameField.value);
     pauseSwitch.onchange = () => outbox.setPaused(pauseSwitch.checked);
     byId("cancel").onclick = () => selected && save();
-    outbox.watch((next) => {
-        view = next;
-        draw();
-    });
+    outbox.watch(show);
     keepSynchronizing();
     navigator.serviceWorker?.register("worker.mjs");
 }

@@ -32,7 +32,7 @@ function snapshot() {
  * Shows the unsent edits on top of the copy. No seat is free before the first copy has arrived.
  * @returns {Promise<View>}
  */
-async function view() {
+export async function view() {
     const { keys, all, unsent, cursor, paused } = await snapshot();
     /** @param {string} seat */
     const holderOf = (seat) => keys.get(`seat/${seat}`)?.value;
