@@ -58,7 +58,7 @@ test("the page shows only what a token can use, and stays current", () =>
         await page.getByRole("link", { name: "Links" }).click();
         await page.getByRole("link", { name: "example.org/read-only" }).click();
         await page.getByRole("heading", { level: 1, name: "example.org/read-only" }).waitFor();
-        assert.equal(await page.getByText(/^(Reply|Edit|Mute|Hide|Post|New channel|Import a file)$/).count(), 0);
+        assert.equal(await page.getByText(/^(Reply|Edit|Mute|Hide|Post to .*|New channel|Import a file)$/).count(), 0);
         await request(here, "POST", "/v1/annotations", { channel: "shelf", link, text: "And me." });
         await page
             .getByRole("navigation", { name: "Channels" })

@@ -45,7 +45,7 @@ for (const [name, options] of Object.entries({
                 await page.getByRole("heading", { name: "Node 1" }).waitFor();
                 await expectUsable(page);
                 await page.getByRole("button", { name: "Start drill on node 1" }).click();
-                await page.getByRole("dialog").getByText("Node 1 will").waitFor();
+                await page.getByRole("dialog").getByText("Node 1 will close its Redis connections").waitFor();
                 await expectUsable(page);
                 await page.getByRole("button", { name: "Cancel" }).press("Enter");
                 await page.waitForFunction(() => document.activeElement.ariaLabel === "Start drill on node 1");

@@ -12,7 +12,7 @@ https://example.org/Paxos%20Made%20Simple.pdf,A short paper,01/02/2026,happy
 
 async function importFile(page, name, contents) {
     await page.getByLabel("File", { exact: true }).setInputFiles({ name, mimeType: "text/plain", buffer: contents });
-    await button(page, "Import").click();
+    await button(page, /^Import into/).click();
 }
 
 async function exportFile(page, format) {
@@ -30,7 +30,7 @@ test("a table is imported, found by its file name, exported and imported again",
         await page.getByText("Choose the order of day and month").waitFor();
         await page.getByText("Options", { exact: true }).click();
         await page.getByLabel("Dates such as").selectOption("day-first");
-        await button(page, "Import").click();
+        await button(page, /^Import into/).click();
         await page.getByText("Nothing was imported").waitFor();
         await page.getByText('these fields are not imported: "mood"').waitFor();
         await button(page, "Accept the losses").click();
@@ -62,7 +62,7 @@ test("a table that is not UTF-8 needs its character set", () =>
         await page.getByText("line 2 is not valid UTF-8; name the character set of the file under Options").waitFor();
         await page.getByText("Options", { exact: true }).click();
         await page.getByLabel("Character set").selectOption("windows-1250");
-        await button(page, "Import").click();
+        await button(page, /^Import into/).click();
         await page.getByRole("status").getByRole("link", { name: "cities" }).click();
         await page.getByText("\u0141\u00f3d\u017a").waitFor();
     }));

@@ -1,7 +1,7 @@
 // A new user signs in, annotates a link and runs a drill. The other tests cover failures while the page loads.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, confirm, nodes, openSection, token, until, withPage } from "./browser.mjs";
+import { button, confirm, nodes, openSection, POST, token, until, withPage } from "./browser.mjs";
 import { withProxy } from "./proxy.mjs";
 
 test("a first visit needs only the page", () =>
@@ -20,7 +20,7 @@ test("a first visit needs only the page", () =>
         await page.getByText("This link has no notes yet.").waitFor();
         await page.getByLabel("Your note").fill("Worth <b>an hour</b>.");
         await page.getByLabel("4", { exact: true }).check();
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await page.getByText("Worth <b>an hour</b>.", { exact: true }).waitFor();
         await page.getByText("4 out of 5, 1 rating").waitFor();
         assert.equal(await page.getByLabel("Your note").inputValue(), "");
@@ -55,6 +55,8 @@ test("the token in the URL survives a reload before the node responds", () => {
 test("pasting a sign-in URL into the open sign-in page signs in", () =>
     withPage(nodes[0], async (page) => {
         await page.getByLabel("Token", { exact: true }).waitFor();
+        await page.goto(`${nodes[0]}/#token=wrong`);
+        await page.getByText("The token in your link is not valid.").waitFor();
         await page.goto(`${nodes[0]}/#token=${token}`);
         await page.getByRole("heading", { name: "Newest links" }).waitFor();
     }));

@@ -36,7 +36,7 @@ test("keys are found by prefix and displayed as text, JSON or hexadecimal", () =
         await page.getByLabel("Hexadecimal").check();
         assert.match(await value(page).inputValue(), /^7b 22 62/);
         await button(page, "Save").click();
-        await page.getByText("Saved.").waitFor();
+        await page.getByText("There were no changes to save.").waitFor();
         assert.equal(String(await read("default/user%2F1")), '{"big":12345678901234567890}');
         await page.reload();
         await value(page).fill('{\n  "a b": [\n    12345678901234567891\n  ]\n}');
@@ -65,9 +65,9 @@ test("another client's change is not overwritten unseen", () =>
         await button(page, "Save").click();
         await page.getByRole("alert").waitFor();
         assert.equal(String(await read("default/shared")), "theirs");
-        await page.getByText("theirs").waitFor();
+        await page.getByText("theirs", { exact: true }).waitFor();
         assert.equal(await value(page).inputValue(), "mine");
-        await button(page, "Save").click();
+        await button(page, "Save mine").click();
         await page.getByText("Saved.").waitFor();
         assert.equal(String(await read("default/shared")), "mine");
         await button(page, "Delete").click();
@@ -94,11 +94,12 @@ const testTtl = (keyspace) =>
         await page.getByLabel("TTL").fill("1h");
         await button(page, "Save").click();
         await page.getByText(/expires in/).waitFor();
+        const { expires } = await readWithExpiry[keyspace]("code%20%C3%BC%2F1");
         await value(page).fill("4712");
         await button(page, "Save").click();
         await page.getByText("Saved.").waitFor();
         const stored = await readWithExpiry[keyspace]("code%20%C3%BC%2F1");
-        assert.equal(stored.value, "4712");
+        assert.deepEqual([stored.value, stored.expires], ["4712", expires]);
         const minutes = (new Date(stored.expires).getTime() - Date.now()) / 60000;
         assert.ok(minutes > 50 && minutes <= 60.1, `${minutes} minutes are left`);
     });
@@ -130,7 +131,7 @@ test("a draft survives opening another key, and does not overwrite a change made
         await button(page, "Save").click();
         await page.getByText("Another client has changed this key").waitFor();
         assert.equal(String(await read("default/draft-a")), "theirs");
-        await button(page, "Save").click();
+        await button(page, "Save mine").click();
         await page.getByText("Saved.", { exact: true }).waitFor();
         assert.equal(String(await read("default/draft-a")), "mine");
         await select("draft-b");
@@ -154,8 +155,8 @@ test("the draft of a key that another client has deleted can still be saved", ()
         await treeItem(page, "doomed").waitFor({ state: "detached" });
         await page.getByRole("link", { name: "doomed" }).click();
         await button(page.getByRole("region", { name: "doomed" }), "Save").click();
-        await page.getByText("none, because the key was deleted").waitFor();
-        await button(page, "Save").click();
+        await page.getByText("The key was deleted, or has expired.").waitFor();
+        await button(page, "Save mine").click();
         await page.getByText("Saved.", { exact: true }).waitFor();
         assert.equal(String(await read("default/doomed")), "mine");
     }));

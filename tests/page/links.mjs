@@ -1,7 +1,7 @@
 // The Links view: threads, channels, search, muting and drafts. A second user writes on the roaming peer.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, nodes, request, token, until, withPage, withSession } from "./browser.mjs";
+import { button, nodes, POST, request, token, until, withPage, withSession } from "./browser.mjs";
 import { withProxy } from "./proxy.mjs";
 
 const [here] = nodes;
@@ -17,6 +17,7 @@ test("a thread shows ratings and replies, and does not mark confirmed notes", ()
     withSession(here, async (page) => {
         const link = "https://example.org/thread";
         const { annotation } = await annotate({ channel: "talks", link, text: "Too long.", rating: 3 });
+        await page.getByText("Too long.").waitFor();
         await show(page, `${link}?utm_source=x#part`);
         await page.getByText("Too long.").waitFor();
         const channel = page
@@ -25,7 +26,7 @@ test("a thread shows ratings and replies, and does not mark confirmed notes", ()
         assert.equal(await channel.inputValue(), "talks");
         await page.getByLabel("Your note").fill("Just right.");
         await page.getByLabel("4", { exact: true }).check();
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await page.getByText("3.5 out of 5, 2 ratings").waitFor();
         await page.locator("article .state").last().waitFor({ state: "detached" });
         const note = page.locator(`[id="${annotation.id}"]`);
@@ -40,7 +41,7 @@ test("users can edit and delete their own annotations", () =>
         await show(page, "example.org/own");
         await page.getByLabel("Your note").fill("frist");
         await page.getByRole("textbox", { name: "Tags" }).fill("a, b");
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await button(page, "Edit").click();
         await page.getByRole("form", { name: "Edit note" }).getByLabel("Your note").fill("first");
         await button(page, "Save").click();
@@ -84,10 +85,10 @@ test("a link is added with a title, and is listed once with its rating and a sho
         await page.getByLabel("Link", { exact: true }).fill("not a link");
         await page.getByLabel("Title").fill("A long read");
         await page.getByLabel("5", { exact: true }).check();
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await page.getByRole("alert").getByText("Enter a link").waitFor();
         await page.getByLabel("Link", { exact: true }).fill(link);
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await page.getByRole("heading", { level: 1, name: "A long read" }).waitFor();
         await annotate({ channel: "talks", link, text: `${"x\n".repeat(2000)}end`, rating: 2, tags: ["tall"] });
         await page.getByRole("link", { name: "Tags", exact: true }).click();
@@ -153,6 +154,7 @@ test("user content stays text, and only allowed schemes are clickable", () =>
         const file = `ed2k://|file|${encodeURIComponent(evil)}.avi|1000|0123456789abcdef0123456789abcdef|/`;
         await annotate({ channel: "evil", link: file, text: evil, tags: [evil.slice(0, 60)] });
         await annotate({ channel: "evil", link: "javascript:alert(1)", text: "a script" });
+        await page.getByText("a script").waitFor();
         await show(page, file);
         await page.locator(".text").getByText(evil, { exact: true }).waitFor();
         assert.equal(await page.locator("main img").count(), 0);
@@ -162,7 +164,7 @@ test("user content stays text, and only allowed schemes are clickable", () =>
         await page.getByText("see [U+202E]gpj.exe").waitFor();
         await page.getByRole("heading", { name: "example.org/[U+202E]gpj.exe" }).waitFor();
         await show(page, "javascript:alert(1)");
-        await page.getByText("a script").waitFor();
+        await page.getByRole("article").getByText("a script").waitFor();
         assert.equal(await page.getByRole("heading", { level: 1 }).getByRole("link").count(), 0);
     }));
 
@@ -249,7 +251,7 @@ test("drafts survive a visit to the display name form", () =>
         assert.equal(await page.getByLabel("Your reply").inputValue(), "Half a reply");
         assert.equal(await page.getByLabel("Your note").inputValue(), "Half a thought");
         await button(page, "Cancel").click();
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await page.getByText("4 out of 5, 1 rating").waitFor();
         await leaveAndReturn();
         assert.equal(await page.getByLabel("Your note").inputValue(), "");
@@ -289,7 +291,7 @@ test("authors can set a display name", () =>
         await page.getByRole("heading", { level: 1 }).getByText("Bruno").waitFor();
         await show(page, "https://example.org/names");
         await page.getByLabel("Your note").fill("by Bruno");
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await page.getByRole("list", { name: "Notes" }).getByRole("link", { name: "Bruno" }).waitFor();
     }));
 

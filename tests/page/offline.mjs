@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import test from "node:test";
-import { button, INSECURE_HOST, nodes, request, until, withPage, withProfile, withSession } from "./browser.mjs";
+import { button, INSECURE_HOST, nodes, POST, request, until, withPage, withProfile, withSession } from "./browser.mjs";
 import { edit, noteWith, openThread, post, remove, storedIn } from "./people_steps.mjs";
 import { withProxy } from "./proxy.mjs";
 import { expectUsable, PHONE } from "./usable.mjs";
@@ -98,7 +98,7 @@ async function writeOffline(phone, address) {
     await phone.goto(`${address}/?${new URLSearchParams({ title: "A shared page", text: `Look ${SHARED}` })}`);
     assert.equal(await phone.getByLabel("Link", { exact: true }).inputValue(), SHARED);
     await expectUsable(phone);
-    await button(phone, "Post").click();
+    await button(phone, POST).click();
     await phone.getByRole("heading", { level: 1, name: "A shared page" }).waitFor();
     await edit(phone, "Look", "Written on the train.");
     await noteWith(phone, "Written on the train.").getByText("unsent").waitFor();
@@ -138,7 +138,7 @@ async function getRefusedAndSignOut(phone) {
     await noteWith(phone, "Said on the phone.").waitFor();
     disconnect();
     await phone.getByLabel("Your note").fill("Too late.");
-    await button(phone, "Post").click();
+    await button(phone, POST).click();
     const [ada] = (await request(node, "GET", "/v1/people")).people;
     await request(node, "PUT", `/v1/moderation/films/bans/${ada.id}`);
     network.isUp = true;

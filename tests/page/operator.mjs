@@ -55,13 +55,14 @@ test("the slow log and the totals cover all nodes, and omit the page's own comma
         await openSection(page, "Commands");
         await cell(page, "EVAL").waitFor();
         const slow = await rowsOf(page, "Slow commands");
-        const lengths = slow.filter((row) => row[2] === "llen <i>queue</i>").map((row) => row.slice(3).join());
+        const lengths = slow.filter((row) => row[2] === "llen <i>queue</i>").map((row) => [row[3], row[5]].join());
         assert.deepEqual(lengths.sort(), ["<b>app1</b>,1", "<b>app2</b>,2", "<b>app3</b>,3"]);
         assert.deepEqual(
             slow.filter((row) => !row[3].startsWith("<b>app")),
             [],
         );
-        await button(page, "Duration").click();
+        assert.match(slow[0][4], /^127\.0\.0\.1:\d+$/);
+        await button(page, "Replied after").click();
         await until(async () => (await column(page, "Slow commands", 2))[0].startsWith("eval for"));
         const totals = await rowsOf(page, "Time by command");
         assert.equal(totals[0][0], "EVAL");
@@ -76,6 +77,9 @@ test("the clients of all nodes can be sorted and filtered", async () => {
     await withSession(here, async (page) => {
         await openSection(page, "Clients");
         await cell(page, "blocked").waitFor();
+        const anonymous = connect(3, { password: undefined, protocol: 2, enableReadyCheck: false });
+        await cell(page, "(not logged in)").waitFor();
+        anonymous.disconnect();
         await page.getByLabel("Filter").fill("APP");
         await page.getByText(/^3 of \d+ Redis clients/).waitFor();
         for (const order of ["1,2,3", "3,2,1"]) {

@@ -1,7 +1,7 @@
 // A guest without a node of their own: invitation, access, moderation, a second device, and deletion of a channel.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, confirm, nodes, request, withPage, withSession } from "./browser.mjs";
+import { button, confirm, nodes, POST, request, withPage, withSession } from "./browser.mjs";
 import { invite, moderate, noteWith, openModeration, openThread, post } from "./people_steps.mjs";
 import { expectUsable, PHONE } from "./usable.mjs";
 
@@ -32,6 +32,12 @@ async function banAndLift(admin, guest) {
     await moderate(admin, "Spoiler", "Ban");
     await noteWith(guest, "A fine book.").waitFor({ state: "detached" });
     await guest.getByText("A moderator has banned you from the channel books.").waitFor();
+    const thread = guest.url();
+    await guest.goto(await invite(admin, "books", "Ada again"));
+    await button(guest, "Accept invitation").click();
+    await guest.getByRole("alert").getByText("A moderator has banned you").waitFor();
+    await guest.goto(thread);
+    await button(admin, "Cancel invitation").click();
     await openModeration(admin, "books");
     await button(admin, "Lift ban").click();
     await noteWith(guest, "A fine book.").waitFor();
@@ -71,11 +77,21 @@ async function visitAsGuest(admin, guest) {
 
     await admin.getByLabel("New access").selectOption("read");
     await button(admin, "Change access").click();
-    await button(guest, "Post").waitFor({ state: "detached" });
-    await confirm(admin, "Revoke Ada", "Revoke", /permanently lose access/);
+    await button(guest, POST).waitFor({ state: "detached" });
+    await admin.getByText("books (read)").waitFor();
+    assert.equal(await admin.getByLabel("New access").inputValue(), "read");
+    await confirm(admin, "Revoke Ada", "Revoke", /will lose access on all devices/);
     await admin.getByText("revoked", { exact: true }).waitFor();
     await guest.getByRole("heading", { name: "Sign in to Brusio" }).waitFor();
     await guest.getByText("An administrator has revoked your access").waitFor();
+
+    await button(admin, "Readmit Ada").click();
+    await button(admin, "Invite again").click();
+    const guests = admin.getByRole("list", { name: "Guests" });
+    await guest.goto(await guests.getByLabel("Invitation link").inputValue());
+    await accept(guest);
+    await openThread(guest, LINK);
+    await button(noteWith(guest, "Spoiler"), "Edit").waitFor();
 }
 
 test("a guest accepts an invitation in the browser, and an administrator moderates the channel", () =>

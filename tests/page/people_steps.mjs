@@ -1,5 +1,5 @@
 // Steps that the tests of guests share.
-import { button } from "./browser.mjs";
+import { button, POST } from "./browser.mjs";
 
 /** Creates an invitation on an administrator's page, and returns its link. */
 export async function invite(page, channel, name, role = "write") {
@@ -24,7 +24,7 @@ export const noteWith = (page, text) => page.getByRole("article").filter({ hasTe
 /** Posts a note in the open thread, and waits until the node has it. */
 export async function post(page, text) {
     await page.getByLabel("Your note").fill(text);
-    await button(page, "Post").click();
+    await button(page, POST).click();
     await noteWith(page, text).filter({ hasNotText: "unsent" }).waitFor();
 }
 

@@ -7,7 +7,7 @@ import { readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { isDeepStrictEqual, promisify } from "node:util";
-import { button, nodes, request, until, withPage } from "./browser.mjs";
+import { button, nodes, POST, request, until, withPage } from "./browser.mjs";
 import { edit, noteWith, openThread, post, remove, storedIn } from "./people_steps.mjs";
 import { withProxy } from "./proxy.mjs";
 import { PHONE } from "./usable.mjs";
@@ -74,7 +74,7 @@ async function withPhone(channel, use, options) {
 
 async function postOffline(page, text) {
     await page.getByLabel("Your note").fill(text);
-    await button(page, "Post").click();
+    await button(page, POST).click();
     await noteWith(page, text).getByText("unsent").waitFor();
 }
 
@@ -111,7 +111,7 @@ test("a draft survives its tab, and is posted after the browser has closed the d
             const { transact } = await import("/page/offline/database.js");
             await transact("readonly", (store) => store.transaction.db.close());
         });
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await expectEverywhere("a long review");
     }));
 
@@ -161,7 +161,7 @@ test("the focus returns to the button that opened a form", () =>
         await page.locator("[name=edit]:focus").waitFor();
         await button(page, "Reply").click();
         await page.getByLabel("Your reply").fill("answer");
-        await button(page, "Post reply").click();
+        await button(page, /^Post reply/).click();
         await noteWith(page, "question").locator("[name=reply]:focus").waitFor();
     }));
 
@@ -199,7 +199,7 @@ test("a full device shows new notes, and keeps the text that it cannot save", ()
         await send("POST", "", { channel: "full", link: LINK, text: "from the laptop" });
         await noteWith(page, "from the laptop").waitFor();
         await page.getByLabel("Your note").fill("a long review");
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await page.getByText("Free some space and try again").waitFor();
         assert.equal(await page.getByLabel("Your note").inputValue(), "a long review");
     }));

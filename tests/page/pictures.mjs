@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import test from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { button, nodes, openSection, request, until, withPage, withSession } from "./browser.mjs";
+import { button, nodes, openSection, POST, request, until, withPage, withSession } from "./browser.mjs";
 import { openKey } from "./key_steps.mjs";
 import { noteWith, openThread, storedIn } from "./people_steps.mjs";
 import { withProxy } from "./proxy.mjs";
@@ -100,7 +100,7 @@ test("the links of three friends, and a phone without a network", async () => {
         for (const response of responses) response.destroy(); // ends the event stream
         await page.getByText(/^Offline\./).waitFor();
         await page.getByLabel("Your note").fill("Read chapter two on the train.");
-        await button(page, "Post").click();
+        await button(page, POST).click();
         await noteWith(page, "on the train").getByText("unsent").waitFor();
         await page.getByRole("link", { name: "Links" }).click();
         await page.getByRole("link", { name: "The Raft" }).waitFor();

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { createServer } from "node:http";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { serve } from "../../examples/seat-map/backend.mjs";
@@ -99,6 +100,33 @@ test("two offline phones book one seat, reload and reconnect, and exactly one wi
         await expectUsable(phones[1 - winner]);
     };
     await withPhones(backends, race, { serviceWorkers: "allow" });
+});
+
+test("a double tap books once, and a portal's page does not replace the application", async (context) => {
+    const backend = await startBackend(context);
+    const use = async (page) => {
+        await button(page, "F8 free").evaluate((seat) => {
+            seat.click();
+            seat.click();
+        });
+        await expectSeats(page, "F8 final");
+        assert.equal(await row(page, "Book F8").count(), 1);
+
+        await page.evaluate(() => navigator.serviceWorker.ready);
+        backend.stop();
+        let refreshes = 0;
+        const portal = createServer((request, response) => {
+            refreshes += request.url === "/app.mjs";
+            response.setHeader("Content-Type", "text/html").end("Accept our terms.");
+        }).listen(Number(new URL(backend.url).port), "127.0.0.1");
+        context.after(() => portal.close().closeAllConnections());
+        for (let visit = 1; visit <= 3; visit++) {
+            await page.reload();
+            await expectSeats(page, "F8 final");
+            await until(() => refreshes >= visit);
+        }
+    };
+    await withPhone(backend, "Anna", use, { serviceWorkers: "allow" });
 });
 
 test("two tabs share their bookings, ignore a late response, and continue alone", async (context) => {

@@ -31,7 +31,7 @@ test("strings and elements have the same viewer for each format", () =>
             await awaitValue(page, text);
             assert.ok(await page.getByLabel(format, { exact: true }).isChecked(), name);
             await button(page, "Save").click();
-            await page.getByText("Saved.").waitFor();
+            await page.getByText("There were no changes to save.").waitFor();
             assert.deepEqual(await redis.getBuffer(name), Buffer.from(bytes), `saving has changed ${name}`);
 
             await openKey(page, `${name}-hash`);
@@ -55,6 +55,12 @@ test("the viewer limits decompression, and survives damaged values", () =>
         await redis.set("cut", gzipSync("some text").subarray(0, 14));
         await openKey(page, "cut");
         await page.getByText("This value starts like gzip, but is not valid.").waitFor();
+        await redis.set("members", Buffer.concat([gzipSync("one, "), gzipSync("two")]));
+        await openKey(page, "members");
+        await awaitValue(page, "one, two");
+        await redis.set("similar-keys", Buffer.from("820102a13103", "hex"));
+        await openKey(page, "similar-keys");
+        await awaitValue(page, '{\n  1: 2,\n  "1": 3\n}');
         await redis.set("huge-array", Buffer.from("ddffffffff", "hex"));
         await openKey(page, "huge-array");
         assert.ok(await page.getByLabel("Hexadecimal").isChecked());
@@ -182,7 +188,7 @@ test("a prefix is deleted after a count and a confirmation, and its wildcards ar
         await treeItem(page, "cart[42]").waitFor();
     }));
 
-test("the console completes commands, and keeps its history until the user signs out", () =>
+test("the console completes commands, and keeps its history only in memory", () =>
     withSession(here, async (page) => {
         const prompt = page.getByLabel("Redis command");
         await page.getByRole("link", { name: "Console" }).click();
@@ -200,11 +206,18 @@ test("the console completes commands, and keeps its history until the user signs
         await page.getByRole("tree").waitFor();
         await page.getByRole("link", { name: "Console" }).click();
         await page.getByText("remembered", { exact: true }).waitFor();
-        await page.reload();
         await until(async () => {
             await prompt.press("ArrowUp");
             return (await prompt.inputValue()) === "ECHO remembered";
         });
-        await button(page, "Sign out").click();
-        await page.waitForFunction(() => !JSON.stringify(sessionStorage).includes("remembered"));
+        assert.doesNotMatch(await page.evaluate(() => JSON.stringify([sessionStorage, localStorage])), /remembered/);
+        await enter(prompt, `ECHO "(nil)"\nECHO "a\\r\\nb"\nMGET${" k".repeat(30)}`);
+        await page.getByText('"(nil)"', { exact: true }).waitFor();
+        await page.getByText("a\\x0d b", { exact: true }).waitFor();
+        await prompt.fill("x");
+        await until(async () => (await button(page, "XADD").boundingBox()).y < page.viewportSize().height - 20);
+        await enter(prompt, "DEL kept");
+        await button(page.getByRole("dialog"), "Cancel").click();
+        await page.locator("form[aria-busy=false]").waitFor();
+        assert.equal(await prompt.inputValue(), "DEL kept");
     }));

@@ -1,11 +1,12 @@
 // The entry point. Renders the sign-in form, or the header and the view that the URL selects.
 /** @import {Access} from "./base/access.js" */
 import { AccessContext, accessOf } from "./base/access.js";
+import { NotFound } from "./base/components.js";
 import { lazy } from "./base/lazy.js";
 import { html, render, useEffect, useRef } from "./base/library.js";
 import { DisconnectedBanner, OfflineBanner } from "./base/offline.js";
 import { hrefOf, useRoute } from "./base/route.js";
-import { Connecting, SignIn, useSession } from "./base/session.js";
+import { Connecting, RejectedLinkBanner, SignIn, useSession } from "./base/session.js";
 import { forgetTabState } from "./base/tab.js";
 import { routeSharedLink } from "./links/add.js";
 import { Links } from "./links/links.js";
@@ -35,7 +36,7 @@ function viewsOf(access) {
         { name: "cluster", title: "Cluster", View: Cluster, isShown: !access.isGuest },
         { name: "keys", title: "Keys", View: Keys, isShown: !access.isGuest },
         { name: "console", title: "Console", View: Console, isShown: !access.isGuest },
-    ].filter((view) => view.isShown);
+    ];
 }
 
 /**
@@ -70,9 +71,10 @@ function Synchronization({ session }) {
 function SignedIn({ route, session, signOut }) {
     const access = accessOf(session);
     useReleaseChecks();
-    useEffect(() => forgetTabState, []);
+    useEffect(() => () => forgetTabState(), []);
     if (!access.isGuest) onOperator();
-    const views = viewsOf(access);
+    const views = viewsOf(access).filter(({ isShown }) => isShown);
+    const isUnknown = route[0] !== "" && !viewsOf(access).some(({ name }) => name === route[0]);
     const startView = useStartView(access);
     const view = views.find((each) => each.name === (route[0] || startView)) ?? views[0];
     useEffect(() => {
@@ -80,7 +82,7 @@ function SignedIn({ route, session, signOut }) {
     }, [view.title]);
     const tabs = views.map(
         ({ name, title }) =>
-            html`<a href=${hrefOf(name)} aria-current=${name === view.name ? "page" : undefined}>${title}</a>`,
+            html`<a href=${hrefOf(name)} aria-current=${name === view.name && !isUnknown ? "page" : undefined}>${title}</a>`,
     );
     return html`<${AccessContext.Provider} value=${access}>
         <a class="skip" href="#content" onClick=${skipToContent}>Skip to content</a>
@@ -89,10 +91,15 @@ function SignedIn({ route, session, signOut }) {
             <nav aria-label="Main">${tabs}</nav>
             <span class="quiet user"><span class="hidden">Signed in as </span>${access.isGuestNode ? html`<${GuestName} />` : access.name} (${access.role})</span>
         </header>
+        <${RejectedLinkBanner} />
         <${OfflineBanner} showsNotes=${view.name === "links"} />
         ${access.hasAnnotations && html`<${Synchronization} session=${session} />`}
         ${access.isGuestNode && html`<${DisconnectedBanner} />`}
-        <main id="content" tabindex="-1"><${view.View} route=${view.name === route[0] ? route.slice(1) : []} /></main>
+        <main id="content" tabindex="-1">${
+            isUnknown
+                ? html`<${NotFound} title="This page does not exist." href=${hrefOf(view.name)}>Open ${view.title}<//>`
+                : html`<${view.View} route=${view.name === route[0] ? route.slice(1) : []} />`
+        }</main>
         <footer><button type="button" class="plain" onClick=${signOut}>Sign out</button></footer>
     <//>`;
 }
@@ -105,7 +112,7 @@ function Page() {
     if (route[0].startsWith("invite="))
         return html`<main class="narrow"><${Accept} key=${route[0]} session=${session} onSignedIn=${onSignedIn} /></main>`;
     if (!session.signed_in)
-        return html`<${SignIn} isRevoked=${session.revoked} signOut=${signOut} onSignedIn=${onSignedIn} />`;
+        return html`<${RejectedLinkBanner} /><${SignIn} isRevoked=${session.revoked} signOut=${signOut} onSignedIn=${onSignedIn} />`;
     return html`<${SignedIn} key=${userOf(session)} route=${route} session=${session} signOut=${signOut} />`;
 }
 

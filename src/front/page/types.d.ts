@@ -73,6 +73,7 @@ interface ClusterNode {
     zone: string | null;
     version: string | null;
     down_reason: string | null;
+    leaving: boolean;
     slow_disk: boolean;
     damage: { description: string } | null;
     slots_in_sync: number;
@@ -94,6 +95,8 @@ interface ClusterEvent {
     kind: string;
     node_id: number | null;
     time: string;
+    /** The event happened at an unknown time before `time`. */
+    late?: boolean;
     sentence: string;
 }
 
@@ -191,12 +194,6 @@ interface KeyPage {
     cursor: string | null;
 }
 
-interface CollectionSummary {
-    type: string;
-    count: number;
-    expires?: string;
-}
-
 type RedisCommand = (string | number)[];
 
 type RedisReply = string | bigint | null | Error | RedisReply[];
@@ -210,12 +207,25 @@ interface ValueVersion {
 }
 
 /** A key with its value. `conflicts` holds the concurrent versions that a plain read does not return. */
-type LoadedRecord = ValueVersion & { etag: string | null; conflicts: ValueVersion[] };
+type LoadedRecord = ValueVersion & KeyState & { conflicts: ValueVersion[] };
 
-/** A key whose value was not downloaded. `etag` is null if the key does not exist. */
-type UnloadedRecord = { bytes: null; size: number; etag: string | null; expires?: string | null };
+/** What the user sees of a key. `type` is "none", and `etag` null, if the key does not exist. */
+interface KeyState {
+    type: string;
+    etag: string | null;
+    expires?: string | null;
+    /** The value of a string, unless it is too large to display. */
+    bytes?: Bytes;
+    /** The length of a string that is too large to display. */
+    size?: number;
+    /** The number of a collection's items. */
+    count?: number;
+}
 
-type KeyRecord = LoadedRecord | UnloadedRecord;
+type CollectionSummary = KeyState & { count: number };
+
+/** The new TTL in seconds. Null removes the TTL, and undefined leaves it as it is. */
+type TtlChange = number | null | undefined;
 
 // --- annotations
 
@@ -351,6 +361,8 @@ interface SyncState {
     names: Changes["names"];
     namesVersion: string;
     deletions: Deletion[];
+    /** The keys of the user's own notes that a moderator has hidden. */
+    hidden?: string[];
     hasMore: boolean;
     /** The Unix time in milliseconds at which the copy was last complete, or 0. */
     updated: number;

@@ -2,16 +2,24 @@
 import { userOf } from "../offline/storage.js";
 import { createContext, useContext } from "./library.js";
 
+/**
+ * The node calls the root token "default", and a named token can be called "root".
+ * @param {string} [name]
+ */
+export function tokenLabel(name) {
+    if (name === "default") return "root";
+    return name === "root" ? "named token “root”" : name;
+}
+
 /** @param {Session} session */
 export function accessOf(session) {
     const { name, role, roaming, guest_node: isGuestNode, keyspaces, prefix, person } = session;
     const isAdmin = !person && role === "admin";
     const canWrite = isAdmin || (!person && role === "write");
     const isGuest = Boolean(person || isGuestNode);
-    const tokenName = name === "default" ? "root" : name;
     return {
         user: userOf(session),
-        name: (person?.name ?? tokenName) || "unnamed",
+        name: (person?.name ?? tokenLabel(name)) || "unnamed",
         role: isGuest ? "guest" : role,
         /** A guest uses either a personal token on a member, or a node that `brusio join` has started. */
         isGuest,

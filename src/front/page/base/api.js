@@ -1,22 +1,9 @@
 // Requests to the node that serves the page. docs/openapi.json describes the responses.
+import { noteNodeTime } from "./clock.js";
+import { ApiError, errorOfResponse, UNREACHABLE } from "./errors.js";
 import { withAllowance } from "./latency.js";
 import { useCallback, useEffect, useRef, useState } from "./library.js";
 import { urlOf } from "./url.js";
-
-/** A failed request. The message is shown to the user. */
-export class ApiError extends Error {
-    /**
-     * @param {number} status the HTTP status, or 0 if there was no response from the node
-     * @param {string} message
-     */
-    constructor(status, message) {
-        super(message);
-        this.status = status;
-    }
-}
-
-const UNREACHABLE =
-    "This node is not responding. It may be stopped or still starting. Try again, or open another node's page.";
 
 // Other sites cannot send this header, so it protects against cross-site request forgery. The node repeats it, which
 // distinguishes the node's responses from those of a proxy or a captive portal.
@@ -34,13 +21,6 @@ let notifySignedOut = () => {};
  */
 export function onSignedOut(listener) {
     notifySignedOut = listener;
-}
-
-/** @param {Response} response */
-async function errorOf(response) {
-    /** @type {{message?: string}} */
-    const body = await response.json().catch(() => ({}));
-    return new ApiError(response.status, body.message || `The request failed with HTTP status ${response.status}.`);
 }
 
 /**
@@ -100,17 +80,25 @@ export async function request(method, path, { json, body, headers, signal, timeo
     expireIn(silenceMs + UPLOAD_MS_PER_BYTE * sizeOf(content));
     let response;
     try {
-        response = await fetch(urlOf(path), { method, headers: allHeaders, signal: deadline, body: content });
+        // The browser's cache would keep the values of keys on the device.
+        response = await fetch(urlOf(path), {
+            method,
+            headers: allHeaders,
+            signal: deadline,
+            body: content,
+            cache: "no-store",
+        });
     } catch (error) {
         if (signal?.aborted) throw error;
         throw new ApiError(0, UNREACHABLE);
     }
     if (!response.headers.has(PAGE_HEADER))
         throw new ApiError(0, `${UNREACHABLE} A proxy or another server returned HTTP status ${response.status}.`);
+    noteNodeTime(response);
     expireIn(silenceMs);
     if (response.ok) return watchBody(response, () => expireIn(silenceMs));
     if (response.status === 401 && path !== "/v1/session") notifySignedOut();
-    throw await errorOf(response);
+    throw await errorOfResponse(path, response);
 }
 
 /**

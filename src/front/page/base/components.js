@@ -25,6 +25,14 @@ export function Pending({ error, retry }) {
 }
 
 /**
+ * Takes the place of something that a link names, but that does not exist.
+ * @param {{title: string, href: string, children: Children}} props `href` and `children` make the link onwards
+ */
+export function NotFound({ title, href, children }) {
+    return html`<p class="card notice" role="status"><strong>${title}</strong> <a href=${href}>${children}</a></p>`;
+}
+
+/**
  * The "Show more" button below a list. It is hidden if `load` is null.
  * @param {{load: (() => unknown) | null}} props
  */
@@ -43,9 +51,12 @@ export function ShowMore({ load }) {
 function useTask() {
     const [busy, setBusy] = useState(false);
     const [error, setError] = useState(/** @type {Error | null} */ (null));
+    // A second click can arrive before the next render.
+    const isRunning = useRef(false);
     /** @param {() => Promise<unknown>} task */
     const run = async (task) => {
-        if (busy) return;
+        if (isRunning.current) return;
+        isRunning.current = true;
         setBusy(true);
         setError(null);
         try {
@@ -53,6 +64,7 @@ function useTask() {
         } catch (thrown) {
             setError(thrown);
         }
+        isRunning.current = false;
         setBusy(false);
     };
     return { busy, error, run };
@@ -65,15 +77,18 @@ function useTask() {
  */
 export const fieldOf = (data, name) => String(data.get(name) ?? "");
 
+/** A form whose `submit` resolves to this value keeps its input. */
+export const NOT_SUBMITTED = Symbol("not submitted");
+
 /**
  * A form that allows one submission at a time and shows the error that `submit` throws. With a `draftId`, unsubmitted
  * input is saved as a draft and restored when the form is shown again.
- * @param {{submit: (data: FormData) => Promise<unknown>, draftId?: string, children: Children}} props
+ * @param {{submit: (data: FormData) => Promise<unknown>, draftId?: string, draftBase?: unknown, children: Children}} props
  */
-export function Form({ submit, draftId, children, ...attributes }) {
+export function Form({ submit, draftId, draftBase, children, ...attributes }) {
     const { busy, error, run } = useTask();
     const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
-    useDraft(ref, draftId);
+    useDraft(ref, draftId, draftBase);
     // Browsers apply the attribute only while no other element has the focus, and only once per page.
     useLayoutEffect(() => {
         /** @type {HTMLElement | null | undefined} */
@@ -85,7 +100,7 @@ export function Form({ submit, draftId, children, ...attributes }) {
         event.preventDefault();
         const form = event.currentTarget;
         run(async () => {
-            await submit(new FormData(form));
+            if ((await submit(new FormData(form))) === NOT_SUBMITTED) return;
             if (draftId !== undefined) drafts.delete(draftId);
             form.reset();
         });
@@ -197,18 +212,26 @@ export function Dialog({ title, onClose, content }) {
 }
 
 /**
- * A dialog that runs `action` after the user confirms.
- * @param {ConfirmProps & {disabled?: boolean}} props
+ * A dialog that runs `action` after the user confirms. Only the button Cancel discards the draft of its form.
+ * @param {ConfirmProps & {disabled?: boolean, draftId?: string, draftBase?: unknown}} props
  */
-export function Confirm({ title, children, verb, danger, disabled = false, action, onClose }) {
+export function Confirm({ title, children, verb, danger, disabled = false, draftId, draftBase, action, onClose }) {
     /** @param {() => void} close */
-    const content = (close) => html`<${Form} submit=${(/** @type {FormData} */ data) => action(data).then(close)}>
-        ${children}
-        <p class="row end">
-            <button type="button" onClick=${close}>Cancel</button>
-            <button type="submit" disabled=${disabled} class=${danger ? "danger" : "primary"}>${verb}</button>
-        </p>
-    <//>`;
+    const content = (close) => {
+        const discard = () => {
+            if (draftId !== undefined) drafts.delete(draftId);
+            close();
+        };
+        /** @param {FormData} data */
+        const submit = async (data) => ((await action(data)) === NOT_SUBMITTED ? NOT_SUBMITTED : discard());
+        return html`<${Form} ...${{ submit, draftId, draftBase }}>
+            ${children}
+            <p class="row end">
+                <button type="button" onClick=${discard}>Cancel</button>
+                <button type="submit" disabled=${disabled} class=${danger ? "danger" : "primary"}>${verb}</button>
+            </p>
+        <//>`;
+    };
     return html`<${Dialog} ...${{ title, onClose, content }} />`;
 }
 

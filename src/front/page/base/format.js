@@ -1,4 +1,5 @@
 // Formats numbers and times for display.
+import { msUntil } from "./clock.js";
 import { html, useEffect, useState } from "./library.js";
 
 /**
@@ -101,9 +102,9 @@ export function RelativeTime({ time }) {
  */
 export function Expiry({ time }) {
     usePeriodicRender();
-    const ms = new Date(time).getTime() - Date.now();
+    const ms = msUntil(time);
     if (ms < 60000) return ms > 0 ? "expires in less than a minute" : "expired";
-    return html`expires <${RelativeTime} time=${time} />`;
+    return html`expires <time datetime=${time} title=${new Date(time).toLocaleString()}>${relativeTime(Date.now() + ms)}</time>`;
 }
 
 /**

@@ -109,6 +109,8 @@ export function OfflineBanner({ showsNotes }) {
     if (!since) return null;
     if (showsNotes && copy.updated && isSecureContext)
         return html`<p class="offline calm" role="status">Offline. Notes as of <${RelativeTime} time=${new Date(copy.updated).toISOString()} />.</p>`;
+    if (!navigator.onLine)
+        return html`<p class="offline calm" role="status">This device is offline. The page shows data from ${since.toLocaleTimeString()}.${showsNotes && !isSecureContext && " Offline use requires an HTTPS address."}</p>`;
     const links = nodes
         .filter((node) => node.state === "up" && node.http_address !== location.host)
         .map(

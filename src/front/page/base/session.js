@@ -32,6 +32,7 @@ function takeUrlToken() {
 
 // The token is read at load time, because navigating before the first render would replace the URL fragment.
 let urlToken = takeUrlToken();
+let isLinkRejected = false;
 
 function forgetNotes() {
     stopCopyUpdates();
@@ -60,9 +61,10 @@ async function checkSession() {
     }
     if (urlToken !== null) {
         // If the node rejects the token, the cookie of an earlier session may still be valid.
-        await signIn(urlToken).catch((error) => {
-            if (error.status !== 401) throw error;
-        });
+        isLinkRejected = await signIn(urlToken).then(
+            () => false,
+            (error) => error.status === 401 || Promise.reject(error),
+        );
         urlToken = null;
         history.replaceState(null, "");
     }
@@ -78,6 +80,7 @@ async function checkSession() {
 /** Removes everything about the user from the device. */
 async function clearDevice() {
     drafts.clear();
+    isLinkRejected = false;
     for (const key of Object.keys(localStorage)) if (key.startsWith("brusio ")) localStorage.removeItem(key);
     localStorage.setItem(SIGNING_OUT_KEY, "yes");
     await forgetNotes();
@@ -105,7 +108,10 @@ export function useSession() {
                 // The session becomes valid again when a restore has finished.
                 if (!checked.signed_in && stored.session) timer.current = setTimeout(check, OFFLINE_RETRY_MS);
             },
-            (thrown) => {
+            async (thrown) => {
+                // A device that has a stored session starts without the node, and shows no error meanwhile.
+                await storageOpened;
+                if (urlToken === null) setSession((known) => known ?? stored.session);
                 setError(thrown);
                 clearTimeout(timer.current);
                 timer.current = setTimeout(check, stored.session ? OFFLINE_RETRY_MS : RETRY_MS);
@@ -145,6 +151,13 @@ export function useSession() {
     return { session, error, signOut, onSignedIn: () => checkSession().then(setSession) };
 }
 
+export function RejectedLinkBanner() {
+    return (
+        isLinkRejected &&
+        html`<p class="offline" role="alert">The token in your link is not valid. It may be incomplete or revoked.</p>`
+    );
+}
+
 /** The changes that were waiting when the session ended. They are sent when their author signs in again. */
 function LeftoverChanges() {
     if (useStored("outbox").length === 0) return null;
@@ -157,11 +170,12 @@ export function SignIn({ isRevoked, signOut, onSignedIn }) {
     /** @param {FormData} data */
     const submit = async (data) => {
         await signIn(fieldOf(data, "token").trim());
+        isLinkRejected = false;
         await onSignedIn();
     };
     return html`<main class="narrow">
         <h1>Sign in to Brusio</h1>
-        ${isRevoked && html`<p class="card notice" role="status">An administrator has revoked your access or removed this device. To return, ask the person who invited you for a new link. If another of your devices still works, it can show a QR code under Devices.</p>`}
+        ${isRevoked && html`<p class="card notice" role="status">An administrator has revoked your access or removed this device. To return, ask an administrator for a new token or invitation link. If you are a guest and another of your devices still works, it can show a QR code under Devices.</p>`}
         <p>Open your invitation link, or enter your token. This browser will stay signed in.</p>
         <${Form} submit=${submit}>
             <label>Token <input name="token" type="password" required autofocus autocomplete="current-password" /></label>

@@ -1,17 +1,17 @@
 // The Redis clients of all nodes. A scoped token sees only its own.
 /** @import {Resource} from "../base/api.js" */
 /** @import {Column} from "./table.js" */
-import { useAccess } from "../base/access.js";
+import { tokenLabel, useAccess } from "../base/access.js";
 import { usePolledResource } from "../base/api.js";
 import { ErrorMessage, Pending } from "../base/components.js";
 import { count, exact, shortDuration, size } from "../base/format.js";
 import { html, useMemo, useState } from "../base/library.js";
 import { binaryField } from "../keys/bytes.js";
 import { readable } from "../keys/redis.js";
-import { MissingNodes, SortableTable } from "./table.js";
+import { clippedColumn, MissingNodes, SortableTable } from "./table.js";
 
 /**
- * The fields of a line of CLIENT LIST, and `node`.
+ * The fields of a line of CLIENT LIST, `node`, and `token` if the client has not logged in.
  * @typedef {Record<string, string>} Client
  */
 
@@ -31,11 +31,15 @@ const numberColumn = (title, field, format) => ({
 /** @type {Column<Client>[]} */
 const COLUMNS = [
     { title: "Address", isText: true, value: (client) => client.addr },
-    { title: "Name", isText: true, value: (client) => client.name },
+    clippedColumn("Name", (client) => client.name),
     { title: "Last command", isText: true, value: (client) => client.cmd.toUpperCase().replace("|", " ") },
     { title: "State", isText: true, value: stateOf },
-    { title: "Token", isText: true, value: (client) => (client.user === "default" ? "root" : client.user) },
-    { title: "Library", isText: true, value: (client) => `${client["lib-name"]} ${client["lib-ver"]}` },
+    {
+        title: "Token",
+        isText: true,
+        value: (client) => (client.token === "none" ? "(not logged in)" : (tokenLabel(client.user) ?? "")),
+    },
+    clippedColumn("Library", (client) => `${client["lib-name"]} ${client["lib-ver"]}`),
     numberColumn("Node", "node", String),
     numberColumn("DB", "db", String),
     numberColumn("Age", "age", shortDuration),
@@ -57,7 +61,8 @@ function clientsOf(report) {
     return clients.filter(({ fd }) => fd !== "-1");
 }
 
-export function Clients() {
+/** @param {{cluster: ClusterState}} props */
+export function Clients({ cluster }) {
     /** @type {Resource<NodeReports<BytesField<"client_list">>>} */
     const { value, error, reload } = usePolledResource("/v1/cluster/clients");
     const { keyspaces, prefix } = useAccess();
@@ -71,7 +76,7 @@ export function Clients() {
     const blocked = rows.filter(({ flags }) => flags.includes("b")).length;
     return html`
         <${ErrorMessage} error=${error} />
-        <${MissingNodes} missing=${value.missing} />
+        <${MissingNodes} missing=${value.missing} cluster=${cluster} />
         <label class="short">Filter <input type="search" placeholder="Address, name, command or state" autocapitalize="off"
             spellcheck=${false} onInput=${(event) => setFilter(event.currentTarget.value)} /></label>
         <p class="quiet">${text && `${exact(rows.length)} of `}${count(clients.length, "Redis client")}, ${exact(blocked)} blocked.

@@ -3,7 +3,7 @@
 /** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
 import { useResource } from "../base/api.js";
-import { Pending } from "../base/components.js";
+import { NotFound, Pending } from "../base/components.js";
 import { html, useState } from "../base/library.js";
 import { useEvent } from "../base/live.js";
 import { useIsStale } from "../base/offline.js";
@@ -74,15 +74,19 @@ export function Cluster({ route: [sectionName, ...route] }) {
     const isStale = useIsStale();
     if (!cluster) return html`<${Pending} error=${error} retry=${reload} />`;
     if (cluster.answered_by === null) return html`<${Roaming} nodes=${cluster.nodes} />`;
-    const section = sections.find(({ name }) => name === sectionName) ?? sections[0];
+    const section = sectionName ? sections.find(({ name }) => name === sectionName) : sections[0];
     const tabs = sections.map(
         ({ name, title }) =>
-            html`<a href=${hrefOf("cluster", name)} aria-current=${name === section.name ? "page" : undefined}>${title}</a>`,
+            html`<a href=${hrefOf("cluster", name)} aria-current=${name === section?.name ? "page" : undefined}>${title}</a>`,
     );
     return html`
         <h1>Cluster</h1>
         <p class=${`health ${isStale ? "caution" : SEVERITIES[cluster.state]}`} role="status">${isStale ? UNKNOWN_HEALTH : cluster.sentence}</p>
         ${!isStale && html`<${MoveProgress} progress=${cluster.progress} />`}
         <nav class="sections" aria-label="Sections">${tabs}</nav>
-        <div class=${isStale ? "stale" : undefined}><${section.Section} cluster=${cluster} route=${route} /></div>`;
+        <div class=${isStale ? "stale" : undefined}>${
+            section
+                ? html`<${section.Section} cluster=${cluster} route=${route} />`
+                : html`<${NotFound} title="This section does not exist, or your token cannot use it." href=${hrefOf("cluster")}>Open the overview<//>`
+        }</div>`;
 }

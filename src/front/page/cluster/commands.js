@@ -8,7 +8,7 @@ import { html } from "../base/library.js";
 import { binaryField } from "../keys/bytes.js";
 import { readable } from "../keys/redis.js";
 import { sum } from "./history.js";
-import { MissingNodes, SortableTable } from "./table.js";
+import { clippedColumn, MissingNodes, SortableTable } from "./table.js";
 
 /** @typedef {SlowCommand & {node: number, text: string, client: string}} SlowRow */
 
@@ -43,15 +43,16 @@ function commandCell({ text }) {
     if (text.length <= COMMAND_LENGTH_MAX) return html`<code>${text}</code>`;
     // A script's whole hash would leave no room for its keys.
     const start = text.replace(/^(evalsha\S* \w{8})\w{32}/i, "$1…").slice(0, COMMAND_LENGTH_MAX);
-    return html`<details key=${text}><summary><code>${start}…</code></summary><pre>${text}</pre></details>`;
+    return html`<details><summary><code>${start}…</code></summary><pre>${text}</pre></details>`;
 }
 
 /** @type {Column<SlowRow>[]} */
 const SLOW_COLUMNS = [
     { title: "Time", value: (row) => row.time, cell: (row) => html`<${Timestamp} time=${row.time} />` },
-    { title: "Duration", value: (row) => row.microseconds, cell: (row) => shownTime(row.microseconds) },
+    { title: "Replied after", value: (row) => row.microseconds, cell: (row) => shownTime(row.microseconds) },
     { title: "Command", isText: true, value: (row) => row.text, cell: commandCell },
-    { title: "Client", isText: true, value: (row) => row.client },
+    clippedColumn("Client", (row) => row.client),
+    { title: "Address", isText: true, value: (row) => row.address },
     { title: "Node", value: (row) => row.node },
 ];
 
@@ -76,10 +77,14 @@ const slowRowOf = (entry, node) => ({
     ...entry,
     node,
     text: entry.words.map((word) => readable(binaryField(word, "word"))).join(" "),
-    client: readable(binaryField(entry, "client_name")) || entry.address,
+    client: readable(binaryField(entry, "client_name")),
 });
 
-export function Commands() {
+/** @param {SlowRow} row */
+const keyOfSlowRow = ({ node, time, microseconds, address }) => `${node} ${time} ${microseconds} ${address}`;
+
+/** @param {{cluster: ClusterState}} props */
+export function Commands({ cluster }) {
     /** @type {Resource<NodeReports<{slow_log: SlowCommand[], commands: CommandTotal[]}>>} */
     const { value, error, reload } = usePolledResource("/v1/cluster/commands");
     if (!value) return html`<${Pending} error=${error} retry=${reload} />`;
@@ -88,10 +93,10 @@ export function Commands() {
     const columns = totalColumns(sum(totals.map(({ microseconds }) => microseconds)));
     return html`
         <${ErrorMessage} error=${error} />
-        <${MissingNodes} missing=${value.missing} />
+        <${MissingNodes} missing=${value.missing} cluster=${cluster} />
         <h2>Slow log</h2>
-        <p class="quiet">${slow.length > 0 ? "The newest slow Redis commands of all nodes, without those that this page sends by itself." : "No node has logged a slow Redis command."}</p>
-        ${slow.length > 0 && html`<${SortableTable} label="Slow commands" columns=${SLOW_COLUMNS} rows=${slow} sortBy="Time" />`}
+        <p class="quiet">${slow.length > 0 ? "The newest slow Redis commands of all nodes, without those that this page sends by itself. The time includes any wait for other commands, so a fast command behind a slow script is listed too." : "No node has logged a slow Redis command."}</p>
+        ${slow.length > 0 && html`<${SortableTable} label="Slow commands" columns=${SLOW_COLUMNS} rows=${slow} keyOf=${keyOfSlowRow} sortBy="Time" />`}
         <h2>Time by command</h2>
         <p class="quiet">${totals.length > 0 ? "Totals since each node started or ran CONFIG RESETSTAT. The time includes replication, but not the wait of a blocking command." : "No node has run a Redis command yet."}</p>
         ${totals.length > 0 && html`<${SortableTable} label="Time by command" columns=${columns} rows=${totals} sortBy="Total time" />`}`;

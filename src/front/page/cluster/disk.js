@@ -4,13 +4,12 @@
 import { useAccess } from "../base/access.js";
 import { ErrorMessage, Pending, SearchInput } from "../base/components.js";
 import { count, exact, percent, rounded, size } from "../base/format.js";
-import { html, useEffect, useState } from "../base/library.js";
+import { html, useEffect, useMemo, useState } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
-import { remembered } from "../base/tab.js";
 import {
     binaryField,
     fromBinary,
-    fullName,
+    nameText,
     parseName,
     percentDecode,
     percentEncode,
@@ -18,9 +17,10 @@ import {
     toBinary,
 } from "../keys/bytes.js";
 import { TYPE_LABELS } from "../keys/items.js";
-import { useKeyspaces } from "../keys/keys.js";
+import { NoSuchKeyspace, useKeyspaces } from "../keys/keys.js";
 import { PurgeButton } from "../keys/purge.js";
-import { emptyReport, measure } from "../keys/usage.js";
+import { binaryOf } from "../keys/redis.js";
+import { emptyReport, keptReport, measure } from "../keys/usage.js";
 import { SortableTable } from "./table.js";
 
 /**
@@ -109,16 +109,10 @@ function Summary({ report: { total, progress, cursor } }) {
         ${cursor !== null && html`<p class="caution">This is a sample of ${percent(progress)} of the hash slots.${estimate}</p>`}`;
 }
 
-/**
- * Measures a range. The report is kept while the user looks at other views, such as one of its keys.
- * @param {{range: Range}} props
- */
+/** @param {{range: Range}} props */
 function Report({ range }) {
     const { canWrite } = useAccess();
-    const kept = remembered(`usage ${range.keyspace} ${range.prefix}`, () => ({
-        report: emptyReport(),
-        time: new Date(),
-    }));
+    const kept = useMemo(() => keptReport(range), []);
     const { report } = kept;
     const [isRunning, setRunning] = useState(report.cursor === "0");
     const [error, setError] = useState(/** @type {Error | null} */ (null));
@@ -163,10 +157,12 @@ export function Disk({ route: [keyspaceName, encodedPrefix = ""] }) {
     const { keyspaces, error, reload } = useKeyspaces(access.keyspaces);
     if (!keyspaces) return html`<${Pending} error=${error} retry=${reload} />`;
     const names = keyspaces.filter(({ family }) => !family).map(({ name }) => name);
-    const keyspace = names.find((name) => name === keyspaceName) ?? names[0];
+    const keyspace = keyspaceName || names[0];
+    if (keyspaceName && !names.includes(keyspace))
+        return html`<${NoSuchKeyspace} name=${keyspace} href=${hrefOf("cluster", "disk")} />`;
     if (!keyspace) return html`<p>This node has no Redis database that you can use.</p>`;
     const typed = toBinary(percentDecode(encodedPrefix));
-    const scope = parseName(access.prefix);
+    const scope = binaryOf(access.prefix);
     const range = { keyspace, prefix: scope.startsWith(typed) ? scope : typed };
     /** @param {string} text */
     const search = (text) => navigate(...routeOf({ keyspace, prefix: parseName(text) }));
@@ -174,7 +170,7 @@ export function Disk({ route: [keyspaceName, encodedPrefix = ""] }) {
         <div class="row fields range">
             <label>Keyspace <select value=${keyspace} onChange=${(event) => navigate(...routeOf({ keyspace: event.currentTarget.value, prefix: "" }))}>
                 ${names.map((name) => html`<option key=${name}>${name}</option>`)}</select></label>
-            <label>Prefix <${SearchInput} key=${range.prefix} defaultValue=${range.prefix && fullName(fromBinary(range.prefix))} search=${search} /></label>
+            <label>Prefix <${SearchInput} key=${range.prefix} defaultValue=${nameText(range.prefix)} search=${search} /></label>
         </div>
         <${Report} key=${`${keyspace} ${range.prefix}`} range=${range} />`;
 }

@@ -19,9 +19,11 @@ export function useEventLog() {
 /** @param {{label: string, events: ClusterEvent[]}} props */
 export function EventList({ label, events }) {
     const rows = events.map(
-        (event) => html`<li key=${event.number}><${Timestamp} time=${event.time} /> ${event.sentence}</li>`,
+        (event) =>
+            html`<li key=${event.number}><span class="when">${event.late && "before "}<${Timestamp} time=${event.time} /></span> ${event.sentence}</li>`,
     );
-    return html`<ol class="events" aria-label=${label}>${rows}</ol>`;
+    return html`<ol class="events" aria-label=${label}>${rows}</ol>
+        ${events.some(({ late }) => late) && html`<p class="quiet"><small>“Before” means that this node was out of contact, and does not know when the event happened. Another node's page may know.</small></p>`}`;
 }
 
 export function Events() {

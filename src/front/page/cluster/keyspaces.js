@@ -3,6 +3,7 @@
 /** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
 import { request, useResource, withQuery } from "../base/api.js";
+import { Dialog, Pending } from "../base/components.js";
 import { count, exact } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { HandoverButton } from "./handover.js";
@@ -59,11 +60,13 @@ function CrossSlotWarning({ name }) {
     /** @type {Resource<{calls: number, commands: Record<string, number>}>} */
     const { value, error } = useResource(withQuery("/v1/cluster/cross-slot", { keyspace: name }));
     if (value?.calls === 0) return null;
-    const commands = Object.entries(value?.commands ?? {}).map(([command, calls]) => `${command.toUpperCase()} (${exact(calls)})`);
+    const commands = Object.entries(value?.commands ?? {}).map(
+        ([command, calls]) => `${command.toUpperCase()} (${exact(calls)})`,
+    );
     const text = value
-        ? `In the last day, these commands had keys in several slots, and will fail with CROSSSLOT: ${commands.join(", ")}.`
+        ? `In the last day, these commands had keys in several slots, and will fail: ${commands.join(", ")}.`
         : error
-          ? "The recent commands could not be checked. Those with keys in several slots will fail with CROSSSLOT."
+          ? "The recent commands could not be checked. Those with keys in several slots will fail."
           : "Looking for recent commands with keys in several slots…";
     return html`<p class="warning">${text}</p>
         <label><input type="checkbox" required /> Shard the keyspace anyway</label>`;
@@ -73,9 +76,13 @@ function CrossSlotWarning({ name }) {
 function PlacementDialog({ name, onClose }) {
     const path = `/v1/keyspaces/${encodeURIComponent(name)}`;
     /** @type {Resource<{keyspace: Placement}>} */
-    const { value } = useResource(path);
+    const { value, error, reload } = useResource(path);
     const [edits, setEdits] = useState(/** @type {Partial<Placement>} */ ({}));
-    if (!value) return null;
+    const title = `Change the placement of ${name}`;
+    /** @param {() => void} close */
+    const failure = (close) => html`<${Pending} error=${error} retry=${reload} />
+        <p class="row end"><button type="button" onClick=${close}>Cancel</button></p>`;
+    if (!value) return error && html`<${Dialog} title=${title} content=${failure} onClose=${onClose} />`;
     const { strategy, replication_factor: factor, copies } = { ...value.keyspace, ...edits };
     const json = strategy === "full" ? { strategy } : { strategy, replication_factor: factor };
     /**
@@ -84,7 +91,7 @@ function PlacementDialog({ name, onClose }) {
      */
     const choice = (option, label) => html`<label><input type="radio" name="strategy" checked=${strategy === option}
         onChange=${() => setEdits({ ...edits, strategy: option })} /> ${label}</label>`;
-    return html`<${ConfirmPlan} title=${`Change the placement of ${name}`} verb="Apply" plan=${{ keyspace: name, ...json }}
+    return html`<${ConfirmPlan} title=${title} verb="Apply" plan=${{ keyspace: name, ...json }}
         action=${() => request("PATCH", path, { json })} onClose=${onClose}>
         <fieldset class="plain"><legend class="hidden">Strategy</legend>
             ${choice("full", "Full: every member stores every key")}
@@ -92,8 +99,8 @@ function PlacementDialog({ name, onClose }) {
         </fieldset>
         ${
             strategy === "consistent" &&
-            html`<label>Replication factor <input type="number" min="1" max=${Math.max(REPLICATION_FACTOR_MAX, copies)} required value=${factor}
-                onInput=${(event) => setEdits({ ...edits, replication_factor: event.currentTarget.valueAsNumber || 1 })} /></label>`
+            html`<label>Replication factor <input type="number" min="1" max=${Math.max(REPLICATION_FACTOR_MAX, copies)} required defaultValue=${factor}
+                onInput=${(event) => setEdits({ ...edits, replication_factor: event.currentTarget.valueAsNumber || factor })} /></label>`
         }
         ${strategy === "consistent" && value.keyspace.strategy === "full" && html`<${CrossSlotWarning} name=${name} />`}
     <//>`;

@@ -46,7 +46,7 @@ function NodeCard({ node, keyspaces, ackSeconds, servesPage, onSelect }) {
     const { label, severity, actions } = STATES[node.state];
     const { isAdmin, canDrill } = useAccess();
     const isStale = useIsStale();
-    const allowed = actions.filter((action) => (action === "remove" ? isAdmin : canDrill));
+    const allowed = actions.filter((action) => (action === "remove" ? isAdmin && !node.leaving : canDrill));
     // A node that was excluded for its disk or its links is still running.
     const isStopped =
         node.state === "down" &&
@@ -56,7 +56,7 @@ function NodeCard({ node, keyspaces, ackSeconds, servesPage, onSelect }) {
             onClick=${() => onSelect({ action, id })}>${ACTIONS[action].verb}</button>`,
     );
     return html`<li class="card">
-        <h3>Node ${id} <span class=${`state ${severity}`}>${isStale && "was "}${label}</span>${node.slow_disk && html` <span class="state caution">slow disk</span>`}</h3>
+        <h3>Node ${id} <span class=${`state ${severity}`}>${isStale && "was "}${label}</span>${node.leaving && node.state !== "leaving" && html` <span class="state caution">leaving</span>`}${node.slow_disk && html` <span class="state caution">slow disk</span>`}</h3>
         <p class="sentence">${node.reason}.</p>
         ${node.damage && html`<p><span class="state caution">damage</span> ${node.damage.description}.</p>`}
         ${isStopped && html`<p class="quiet">Restart the node, and it will catch up automatically.</p>`}
@@ -67,11 +67,24 @@ function NodeCard({ node, keyspaces, ackSeconds, servesPage, onSelect }) {
     </li>`;
 }
 
-/** @param {NodeChange & {onClose: () => void}} props */
-function NodeDialog({ action, id, onClose }) {
+/** @param {NodeChange & {onDone: () => void, onClose: () => void}} props */
+function NodeDialog({ action, id, onDone, onClose }) {
     const { verb, label, method, path } = ACTIONS[action];
     return html`<${ConfirmPlan} title=${`${label} ${id}?`} verb=${verb} danger=${action !== "recover"}
-        plan=${{ [action]: id }} action=${() => request(method, path + id)} onClose=${onClose} />`;
+        plan=${{ [action]: id }} action=${() => request(method, path + id).then(onDone)} onClose=${onClose} />`;
+}
+
+/**
+ * The page's own node exits when it has been removed, and can then report nothing more.
+ * @param {{id: number, cluster: ClusterState}} props
+ */
+function RemovalNotice({ id, cluster }) {
+    const others = cluster.nodes.filter((node) => node.node_id !== id && node.state === "up");
+    const links = others.map(
+        ({ node_id: other, http_address: address }) =>
+            html` <a key=${other} href=${`${location.protocol}//${address}/${location.hash}`}>Node ${other}</a>`,
+    );
+    return html`<p class="card notice" role="status">The cluster has accepted the removal of node ${id}. That node serves this page, which therefore stops working when it has left. Continue on another node:${links}</p>`;
 }
 
 /** Polls the acknowledgment times, which change too often to be part of the event stream. */
@@ -84,13 +97,17 @@ function useAckSeconds() {
 /** @param {{cluster: ClusterState}} props */
 export function Nodes({ cluster }) {
     const [change, setChange] = useState(/** @type {NodeChange | null} */ (null));
+    const [removal, setRemoval] = useState(/** @type {{id: number, cluster: ClusterState} | null} */ (null));
     const ackSeconds = useAckSeconds();
+    const onDone = () =>
+        change?.action === "remove" && change.id === cluster.answered_by && setRemoval({ id: change.id, cluster });
     const cards = cluster.nodes.map(
         (node) =>
             html`<${NodeCard} key=${node.node_id} node=${node} keyspaces=${cluster.keyspaces} ackSeconds=${ackSeconds.get(node.node_id)}
                 servesPage=${node.node_id === cluster.answered_by} onSelect=${setChange} />`,
     );
     return html`
+        ${removal && html`<${RemovalNotice} ...${removal} />`}
         <ul class="cards" aria-label="Nodes">${cards}</ul>
-        ${change && html`<${NodeDialog} ...${change} onClose=${() => setChange(null)} />`}`;
+        ${change && html`<${NodeDialog} ...${change} onDone=${onDone} onClose=${() => setChange(null)} />`}`;
 }

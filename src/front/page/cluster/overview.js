@@ -1,6 +1,7 @@
 // The current figures and the charts of the whole cluster, or of one node.
 /** @import {Reducer, Timeline} from "./history.js" */
 import { useAccess } from "../base/access.js";
+import { usePolledResource } from "../base/api.js";
 import { ErrorMessage, Pending, Select } from "../base/components.js";
 import { duration, exact, rounded, size } from "../base/format.js";
 import { html, useEffect, useMemo, useState } from "../base/library.js";
@@ -55,6 +56,11 @@ const fitted = (number) =>
 function Figures({ timeline }) {
     const { keys, expiring } = useKeyCounts(timeline);
     const { prefix } = useAccess();
+    /** @type {import("../base/api.js").Resource<{keyspaces: Partial<Placement>[]}>} */
+    const placements = usePolledResource("/v1/keyspaces");
+    // With consistent hashing, the node extrapolates from its own keys.
+    const isEstimate = placements.value?.keyspaces.some(({ strategy }) => strategy === "consistent");
+    const keyCount = isEstimate ? (/** @type {number} */ number) => `≈ ${fitted(number)}` : fitted;
     /** @type {(name: string, reduce?: Reducer) => number} */
     const latest = (name, reduce = sum) => combine(timeline, name, reduce).at(-1) ?? Number.NaN;
     const writes = latest("writes_per_second");
@@ -77,7 +83,7 @@ function Figures({ timeline }) {
             ${note && html`<small class="quiet">${note}</small>`}${caution && html`<small class="caution">${caution}</small>`}</dd></div>`;
     // INFO counts only the keyspaces that the token can read completely.
     return html`<dl class="cards figures">${figures.map((figure) => card(figure, remark))}
-        ${!prefix && card(["Keys", shown(keys, fitted), `with a TTL: ${shown(expiring, fitted)}`])}</dl>`;
+        ${!prefix && card(["Keys", shown(keys, keyCount), `with a TTL: ${shown(expiring, keyCount)}`], isEstimate ? "estimated" : null)}</dl>`;
 }
 
 /** @param {{cluster: ClusterState}} props */
@@ -92,7 +98,9 @@ export function Overview({ cluster }) {
     );
     if (!whole || !timeline) return html`<${Pending} error=${error} retry=${reload} />`;
     const failovers = events.filter(({ kind, time }) => kind in MARKS && Date.parse(time) / 1000 >= whole.times[0]);
-    const marks = failovers.map((event) => ({ time: Date.parse(event.time) / 1000, label: MARKS[event.kind](event) }));
+    const marks = failovers
+        .filter(({ late }) => !late)
+        .map((event) => ({ time: Date.parse(event.time) / 1000, label: MARKS[event.kind](event) }));
     const choices = Object.fromEntries([
         [0, "Whole cluster"],
         ...[...whole.nodes.keys()].map((id) => [id, `Node ${id}`]),
@@ -102,7 +110,7 @@ export function Overview({ cluster }) {
         : "The figures add up all nodes. Latency is the slowest node's 99th percentile, and free space is that of the fullest node.";
     return html`
         <${ErrorMessage} error=${error?.status === 0 ? null : error} />
-        <${MissingNodes} missing=${whole.missing} />
+        <${MissingNodes} missing=${whole.missing} cluster=${cluster} />
         <${Figures} timeline=${timeline} />
         <p class="quiet"><small>${scope}</small></p>
         <${Metrics} timeline=${timeline} marks=${marks}>

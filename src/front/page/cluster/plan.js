@@ -10,10 +10,11 @@ import { html } from "../base/library.js";
  * @param {ConfirmProps & {plan: Query}} props
  */
 export function ConfirmPlan({ plan, children, ...dialog }) {
-    /** @type {Resource<{possible: boolean, sentence: string}>} */
-    const { value, error } = useResource(withQuery("/v1/cluster/plan", plan));
+    /** @type {Resource<{possible: boolean, sentence: string, consequences?: string[]}>} */
+    const { value, error, reload } = useResource(withQuery("/v1/cluster/plan", plan));
+    const consequences = value?.consequences?.map((sentence) => html`<p class="warning">${sentence}</p>`);
     return html`<${Confirm} ...${dialog} disabled=${!value?.possible}>
         ${children}
-        ${value ? html`<p role="status">${value.sentence}</p>` : html`<${Pending} error=${error} />`}
+        ${value ? html`<div role="status"><p>${value.sentence}</p>${consequences}</div>` : html`<${Pending} error=${error} retry=${reload} />`}
     <//>`;
 }

@@ -4,6 +4,8 @@ import { request, useResource } from "../base/api.js";
 import { CheckBoxes, ConfirmButton, CopyField, Form, fieldOf, Pending, Select } from "../base/components.js";
 import { RelativeTime } from "../base/format.js";
 import { html, useState } from "../base/library.js";
+import { fromBinary, nameText, parseName, toText } from "../keys/bytes.js";
+import { binaryOf } from "../keys/redis.js";
 
 const PATH = "/v1/tokens";
 const ROLES = {
@@ -15,7 +17,7 @@ const ROLES = {
 
 /** @param {{token: NamedToken, onRevoked: () => void}} props */
 function TokenRow({ token: { name, role, made, keyspaces, prefix, scripts, pubsub }, onRevoked }) {
-    const scope = `${keyspaces?.join(", ") ?? "all keyspaces"}${prefix ? `, keys that start with “${prefix}”` : ""}`;
+    const scope = `${keyspaces?.join(", ") ?? "all keyspaces"}${prefix ? `, keys that start with “${nameText(binaryOf(prefix))}”` : ""}`;
     return html`<li class="row"><strong>${name}</strong><span class="state quiet">${role}</span>
         <span class="quiet">${scope}${pubsub ? ` · pub/sub channels ${pubsub}` : ""}${scripts ? " · runs scripts" : ""} · created <${RelativeTime} time=${made} /></span>
         <${ConfirmButton} name=${`Revoke token ${name}`} title=${`Revoke the token ${name}?`} verb="Revoke" action=${() => request("DELETE", `${PATH}/${name}`).then(onRevoked)}>
@@ -28,11 +30,14 @@ function NewToken({ keyspaces, onCreated }) {
     const [created, setCreated] = useState(/** @type {{name: string, token: string} | null} */ (null));
     /** @param {FormData} data */
     const submit = async (data) => {
+        const prefix = toText(fromBinary(parseName(fieldOf(data, "prefix"))));
+        if (prefix === null)
+            throw new Error("A token's prefix must be valid UTF-8. Remove its escapes of other bytes.");
         const json = {
             name: fieldOf(data, "name").trim(),
             role: data.get("role"),
             keyspaces: data.has("keyspaces") ? data.getAll("keyspaces") : undefined,
-            prefix: fieldOf(data, "prefix") || undefined,
+            prefix: prefix || undefined,
             pubsub: fieldOf(data, "pubsub").trim() || undefined,
             scripts: data.has("scripts") || undefined,
         };

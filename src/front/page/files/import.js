@@ -5,7 +5,7 @@ import { ActionButton, Form, fieldOf, Select } from "../base/components.js";
 import { count } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
-import { ChannelField } from "../links/write.js";
+import { useChannelField } from "../links/write.js";
 import { collectionOf, itemsOf } from "./collection.js";
 
 const BATCH_BYTES_MAX = 900 * 1024;
@@ -35,7 +35,8 @@ const CHARSETS = {
  * @typedef {Record<"created" | "replaced" | "unchanged" | "foreign" | "unproven", number>} Totals
  * @typedef {{count: number, first: string[]}} Lines
  * @typedef {{count: number, message: string}} Loss
- * @typedef {{left_out: Lines, private: Lines, warnings: Lines, unused_fields: Record<string, number>, losses: Loss[]}} Report
+ * @typedef {{left_out: Lines, private: Lines, warnings: Lines, unused_fields: Record<string, number>, losses: Loss[],
+ *     present: number}} Report
  */
 
 /**
@@ -62,15 +63,7 @@ async function exportedItems(file, channel) {
 async function convert(file, options) {
     if (file.size > FILE_BYTES_MAX)
         throw new Error("The file is larger than 8 MiB. Import it with the command “brusio annotate import”.");
-    try {
-        return await (await request("POST", withQuery("/v1/annotation-files", options), { body: file })).json();
-    } catch (error) {
-        throw new Error(
-            error.message
-                .replace(/: pass --dates.*/, ". Choose the order of day and month under Options.")
-                .replace(/, as in --charset.*/, " under Options."),
-        );
-    }
+    return (await request("POST", withQuery("/v1/annotation-files", options), { body: file })).json();
 }
 
 /** @param {object[]} items */
@@ -147,7 +140,8 @@ function Details({ lines, noun, rest = "" }) {
 
 /** @param {Outcome} props */
 function Summary({ channel, totals, report }) {
-    const { created, replaced, unchanged, foreign, unproven } = totals;
+    const { created, replaced, foreign, unproven } = totals;
+    const unchanged = totals.unchanged + (report?.present ?? 0);
     const unused = Object.keys(report?.unused_fields ?? {});
     return html`<div class="card" role="status">
         <p>Imported ${count(created + replaced + unchanged, "note")} into <a href=${hrefOf("links", "channel", channel)}>${channel}</a>: ${created} new, ${replaced} updated, ${unchanged} unchanged.</p>
@@ -175,6 +169,7 @@ function Losses({ losses, report, accept }) {
 
 /** @param {{channel: string}} props */
 export function Import({ channel: initial }) {
+    const { channel: chosen, field } = useChannelField(() => initial);
     const [progress, setProgress] = useState(/** @type {number | null} */ (null));
     const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
     const [refusal, setRefusal] = useState(/** @type {Refusal | null} */ (null));
@@ -205,13 +200,13 @@ export function Import({ channel: initial }) {
         <p>Choose a browser's bookmark file, a table with a column of links, a list of links, an eMule collection, or an export from Brusio, Hypothesis, Pinboard or a similar program. Importing a file twice creates no duplicates.</p>
         <${Form} class="card" submit=${submit}>
             <label>File <input type="file" name="file" required /></label>
-            <${ChannelField} channel=${initial} />
+            ${field}
             <details><summary>Options</summary>
                 <${Select} label="Dates such as 01/02/2026" name="dates" options=${DATE_ORDERS} />
                 <${Select} label="Character set" name="charset" options=${CHARSETS} />
                 <label><input type="checkbox" name="private" value="true" /> Also publish private items to all readers of the channel</label>
             </details>
-            <p><button class="primary">Import</button></p>
+            <p><button class="primary">Import${chosen && ` into ${chosen}`}</button></p>
             ${progress !== null && html`<progress value=${progress} aria-label="Import progress" />`}
         <//>
         ${refusal && html`<${Losses} ...${refusal} />`}

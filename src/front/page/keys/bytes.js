@@ -1,8 +1,6 @@
 // Keys and values are byte strings. This module converts them to and from text.
 
 const UNRESERVED = /[A-Za-z0-9_.~-]/;
-// Without a limit, the indentation of deeply nested JSON would grow with the square of its length.
-const INDENT_DEPTH_MAX = 32;
 
 /** @param {number} byte */
 const hexPair = (byte) => byte.toString(16).padStart(2, "0");
@@ -119,16 +117,23 @@ export function fromEscaped(text) {
 }
 
 /**
- * Returns a key as text. Control characters appear as \xNN, and so does all but ASCII if the key is not valid UTF-8.
+ * Returns a key as text from which `parseName` restores it. Control characters appear as \xNN, and so do a backslash that
+ * would start such an escape, and all but ASCII if the key is not valid UTF-8.
  * @param {Bytes} bytes
  */
 export function fullName(bytes) {
     if (bytes.length === 0) return "(empty key)";
-    return (
-        toText(bytes)?.replace(/[\p{Cc}\p{Bidi_Control}]+/gu, (run) => escaped(fromText(run))) ??
-        toBinary(bytes).replace(/[^ -~]+/g, (run) => escaped(fromBinary(run)))
-    );
+    const text = toText(bytes);
+    const plain = (text ?? toBinary(bytes)).replace(/\\(?=x[0-9a-f]{2})/gi, "\\x5c");
+    if (text === null) return plain.replace(/[^ -~]+/g, (run) => escaped(fromBinary(run)));
+    return plain.replace(/[\p{Cc}\p{Bidi_Control}]+/gu, (run) => escaped(fromText(run)));
 }
+
+/**
+ * Returns what a form field shows for a name or a prefix.
+ * @param {string} binary
+ */
+export const nameText = (binary) => binary && fullName(fromBinary(binary));
 
 /**
  * Like `fullName`, but omits the middle of a long key.
@@ -142,34 +147,4 @@ export const shortName = (bytes) => fullName(bytes).replace(/^(.{40}).{10,}(.{20
  */
 export function parseName(text) {
     return toBinary(fromText(text)).replace(/\\x([0-9a-f]{2})/gi, (_, pair) => toBinary(fromHex(pair)));
-}
-
-/**
- * Removes the white space between the tokens of JSON.
- * @param {string} json
- */
-export const compactJson = (json) => json.replace(/("(?:[^"\\]|\\.)*")|\s+/g, "$1");
-
-/**
- * Pretty-prints JSON. It works on tokens instead of parsed values, so that large numbers keep all their digits.
- * @param {string} json
- */
-export function indentJson(json) {
-    let depth = 0;
-    const newline = () => `\n${"  ".repeat(Math.min(depth, INDENT_DEPTH_MAX))}`;
-    const tokens = json.match(/"(?:[^"\\]|\\.)*"|[{[]\s*[}\]]|[{}[\],:]|[^\s{}[\],:"]+/g) ?? [];
-    /** @param {string} token */
-    const print = (token) => {
-        if (token === "{" || token === "[") {
-            depth++;
-            return token + newline();
-        }
-        if (token === "}" || token === "]") {
-            depth--;
-            return newline() + token;
-        }
-        if (token === ",") return token + newline();
-        return token === ":" ? ": " : token.replace(/^([{[])\s+/, "$1");
-    };
-    return tokens.map(print).join("");
 }

@@ -1,19 +1,19 @@
 // The editor for a list, set, sorted set, hash or stream. Items are loaded one page at a time.
-/** @import {Change} from "./actions.js" */
+/** @import {AnyChange} from "./actions.js" */
 /** @import {CollectionType, Item, ItemFilter, ItemPage, Target} from "./items.js" */
 import { useAccess } from "../base/access.js";
-import { Dialog, ErrorMessage, fieldOf, Pending, SearchInput, Select, ShowMore } from "../base/components.js";
+import { Dialog, ErrorMessage, Pending, SearchInput, Select, ShowMore } from "../base/components.js";
 import { count, Expiry, shortDuration } from "../base/format.js";
 import { html, useEffect, useMemo, useRef, useState } from "../base/library.js";
-import { ChangeDialog, deletion, expiration, renaming } from "./actions.js";
-import { fromBinary, parseName, percentDecode, percentEncode, toBinary } from "./bytes.js";
+import { deletion, expiration, renaming } from "./actions.js";
+import { fromBinary, parseName, percentEncode } from "./bytes.js";
 import { EntryTime, Groups } from "./groups.js";
-import { cellsOf, readMore, run, TYPES } from "./items.js";
+import { addition, labelOf, modification, removal } from "./item-changes.js";
+import { readMore, TYPES } from "./items.js";
 import { readSummary } from "./record.js";
-import { binaryOf, readable } from "./redis.js";
-import { EMPTY, isShort, Preview, submittedBytes, ValueField } from "./viewer.js";
+import { readable } from "./redis.js";
+import { isShort, Preview, ValueField } from "./viewer.js";
 
-const LABEL_LENGTH_MAX = 80;
 const ORDERS = { ascending: "Lowest first", descending: "Highest first" };
 
 /**
@@ -28,67 +28,6 @@ export function ItemCount({ keyspace, name, etag }) {
     return summary && count(summary.count, "item");
 }
 
-/**
- * @param {Promise<unknown>} write
- * @param {string} message the error if the write has changed nothing
- * @returns {Promise<undefined>}
- */
-async function expectChange(write, message = "Another client has changed or removed it. Refresh, and try again.") {
-    if (!(await write)) throw new Error(message);
-}
-
-/**
- * The form field for a part of an item, with the binary string that it starts with.
- * @param {string} label
- */
-export function inputFor(label, binary = "") {
-    if (label === "Value") return html`<${ValueField} key=${label} bytes=${binary ? fromBinary(binary) : EMPTY} />`;
-    return html`<label key=${label}>${label} <input name=${label} class="mono" autocapitalize="off" autocomplete="off"
-        spellcheck=${false} required=${label === "Score"} defaultValue=${binary} /></label>`;
-}
-
-/**
- * Returns the binary string in such a field.
- * @param {FormData} data
- * @param {string} label
- */
-export const submittedInput = (data, label, original = "") =>
-    label === "Value" ? toBinary(submittedBytes(data, fromBinary(original))) : binaryOf(fieldOf(data, label));
-
-/** @type {(type: CollectionType, target: Target) => Change} */
-const addition = ({ noun, inputs, add }, target) => ({
-    title: `Add ${noun}`,
-    verb: "Add",
-    body: inputs.map((label) => inputFor(label)),
-    apply: (data) => {
-        const command = add(inputs.map((label) => submittedInput(data, label)));
-        return expectChange(run(target, ...command), `This ${noun} already exists.`);
-    },
-});
-
-/** @type {(type: CollectionType, target: Target, item: Item) => Change} */
-const modification = ({ noun, columns, edit }, target, item) => ({
-    title: `Edit ${noun} ${readable(item.name, LABEL_LENGTH_MAX)}`,
-    verb: "Save",
-    body: inputFor(columns[1], item.value),
-    apply: async (data) => {
-        const value = submittedInput(data, columns[1], item.value);
-        if (edit && value !== item.value) await expectChange(edit(target, item, value));
-    },
-});
-
-/** @type {(type: CollectionType, target: Target, item: Item) => Change} */
-function removal({ noun, remove }, target, item) {
-    const lines = cellsOf(item).map((cell) => readable(cell, LABEL_LENGTH_MAX));
-    return {
-        title: `Remove this ${noun}?`,
-        verb: "Remove",
-        danger: true,
-        body: html`<pre>${lines.join("\n")}</pre>`,
-        apply: () => expectChange(remove(target, item)),
-    };
-}
-
 /** @param {CollectionType} type */
 const hasMembers = (type) => type.columns[0] === "Member";
 
@@ -98,7 +37,7 @@ const hasMembers = (type) => type.columns[0] === "Member";
  * @param {Item} item
  */
 function contentsOf(type, { name, value = "", fields }) {
-    if (fields) return fields.map(([field, content]) => [readable(field, LABEL_LENGTH_MAX), content]);
+    if (fields) return fields.map(([field, content]) => [labelOf(field), content]);
     return hasMembers(type) ? [["Member", name]] : [["Value", value]];
 }
 
@@ -116,7 +55,7 @@ function ItemDialog({ type, item, onClose }) {
     /** @param {() => void} close */
     const content = (close) =>
         html`${viewers}<p class="row end"><button type="button" onClick=${close}>Close</button></p>`;
-    return html`<${Dialog} title=${readable(item.name, LABEL_LENGTH_MAX)} content=${content} onClose=${onClose} />`;
+    return html`<${Dialog} title=${labelOf(item.name)} content=${content} onClose=${onClose} />`;
 }
 
 /** @param {{type: CollectionType, item: Item, hasTtls: boolean, children: Children}} props */
@@ -137,19 +76,20 @@ function ItemRow({ type, item, hasTtls, children }) {
 }
 
 /**
- * Loads the items that pass the filter, and starts again whenever the summary has been reloaded.
+ * Loads the items that pass the filter, and starts again whenever the summary has been reloaded. `shown` is the
+ * summary that was read before the items of `page`.
  * @param {Target} target
  * @param {CollectionSummary} summary
  * @param {ItemFilter} filter
  */
 function useItems(target, summary, filter) {
-    const [state, setState] = useState(/** @type {{page?: ItemPage, error?: Error}} */ ({}));
+    const [state, setState] = useState(/** @type {{page?: ItemPage, shown?: CollectionSummary, error?: Error}} */ ({}));
     const latest = useRef(0);
     /** @param {ItemPage} from */
     const load = async (from) => {
         const number = ++latest.current;
         const result = await readMore(TYPES[summary.type], target, from, filter).then(
-            (page) => ({ page, error: undefined }),
+            (page) => ({ page, shown: summary, error: undefined }),
             (error) => ({ error }),
         );
         if (number === latest.current) setState((old) => ({ ...old, ...result }));
@@ -169,35 +109,35 @@ function ScoreFilters({ update }) {
     </div>`;
 }
 
-/** @param {{keyspace: Keyspace, name: string, summary: CollectionSummary, reload: () => void, onChanged: () => void}} props */
-export function Collection({ keyspace, name, summary, reload, onChanged }) {
+/** @param {{target: Target, summary: CollectionSummary, reload: () => void, start: (change: AnyChange) => void}} props */
+export function Collection({ target, summary, reload, start }) {
     const type = TYPES[summary.type];
-    const target = { keyspace: keyspace.name, key: toBinary(percentDecode(name)) };
     const { canWrite } = useAccess();
     const [filter, setFilter] = useState({ text: "", isDescending: false, min: "", max: "" });
-    const [change, setChange] = useState(/** @type {Change | null} */ (null));
     const [viewed, setViewed] = useState(/** @type {Item | null} */ (null));
-    const { page, error, load } = useItems(target, summary, filter);
+    const { page, shown = summary, error, load } = useItems(target, summary, filter);
     if (!page) return html`<${Pending} error=${error} retry=${reload} />`;
     /** @param {Partial<ItemFilter>} changed */
     const update = (changed) => setFilter((old) => ({ ...old, ...changed }));
     /** @type {(label: string, onClick: () => void, item?: Item) => Children} */
     const opener = (label, onClick, item) =>
-        html`<button type="button" class=${item && "plain"} aria-label=${item && `${label} ${readable(item.name, LABEL_LENGTH_MAX)}`}
+        html`<button type="button" class=${item && "plain"} aria-label=${item && `${label} ${labelOf(item.name)}`}
             onClick=${onClick}>${label}</button>`;
+    /** @param {Item} item */
+    const located = (item) => type.locate?.(item, page, shown) ?? item;
     const hasTtls = page.items.some(({ ttlMs }) => ttlMs !== undefined);
     const rows = page.items.map(
         (item) => html`<${ItemRow} ...${{ type, item, hasTtls }}>
             ${opener("View", () => setViewed(item), item)}
-            ${canWrite && type.edit && opener("Edit", () => setChange(modification(type, target, item)), item)}
-            ${canWrite && opener("Remove", () => setChange(removal(type, target, item)), item)}
+            ${canWrite && type.isEditable && opener("Edit", () => start(modification(type, located(item))), item)}
+            ${canWrite && opener("Remove", () => start(removal(type, located(item))), item)}
         <//>`,
     );
     const actions = [
-        opener(`Add ${type.noun}`, () => setChange(addition(type, target))),
-        opener("Set TTL", () => setChange(expiration(target, summary.expires))),
-        opener("Rename", () => setChange(renaming(target))),
-        opener("Delete", () => setChange(deletion(target, "all its items"))),
+        opener(`Add ${type.noun}`, () => start(addition(type, shown))),
+        opener("Set TTL", () => start(expiration(summary))),
+        opener("Rename", () => start(renaming(target, summary))),
+        opener("Delete", () => start(deletion(target, shown))),
     ];
     const classes = hasMembers(type) ? ["content", "score"] : ["name", "content"];
     const isFiltered = filter.text || filter.min || filter.max;
@@ -218,6 +158,5 @@ export function Collection({ keyspace, name, summary, reload, onChanged }) {
         </table>
         ${isFiltered && rows.length === 0 && html`<p role="status">No item ${page.next !== null && "so far "}matches.</p>`}
         <${ShowMore} load=${page.next === null ? null : () => load(page)} />
-        ${viewed && html`<${ItemDialog} type=${type} item=${viewed} onClose=${() => setViewed(null)} />`}
-        ${change && html`<${ChangeDialog} ...${{ change, target, reload, onChanged }} onClose=${() => setChange(null)} />`}`;
+        ${viewed && html`<${ItemDialog} type=${type} item=${viewed} onClose=${() => setViewed(null)} />`}`;
 }

@@ -13,12 +13,16 @@ export function compressionOf([first, second]) {
 // The decoder expands each piece of input completely, by a factor of up to 1,000.
 const PIECE_BYTES = 1024;
 
+const GZIP_HEADER = [0x1f, 0x8b, 0x08];
+// Compressed data can contain a header by chance, but hardly this often within one member.
+const FALSE_HEADERS_MAX = 8;
+
 /**
- * Stops after `bytesMax` bytes of output, and then sets `isCut`. Throws if the data is damaged.
+ * Returns the pieces of output, and stops once they exceed `bytesMax`. Throws unless the bytes are one whole stream.
  * @param {Bytes} bytes
  * @param {number} bytesMax
  */
-export async function decompress(bytes, bytesMax) {
+async function inflate(bytes, bytesMax) {
     let offset = 0;
     const input = new ReadableStream({
         pull(controller) {
@@ -38,6 +42,38 @@ export async function decompress(bytes, bytesMax) {
         length += value.length;
     }
     await reader.cancel();
-    const output = await new Blob(pieces).slice(0, bytesMax).arrayBuffer();
+    return new Blob(pieces);
+}
+
+/**
+ * Returns the offsets at which a gzip member may end. Browsers decode only one member at a time.
+ * @param {Bytes} bytes
+ */
+function* possibleEnds(bytes) {
+    if (compressionOf(bytes) === "gzip")
+        for (let at = bytes.indexOf(GZIP_HEADER[0], 1); at >= 0; at = bytes.indexOf(GZIP_HEADER[0], at + 1))
+            if (GZIP_HEADER.every((byte, offset) => bytes[at + offset] === byte)) yield at;
+    yield bytes.length;
+}
+
+/**
+ * Stops after `bytesMax` bytes of output, and then sets `isCut`. Throws if the data is damaged.
+ * @param {Bytes} bytes
+ * @param {number} bytesMax
+ */
+export async function decompress(bytes, bytesMax) {
+    const members = [];
+    let [start, length, failures] = [0, 0, 0];
+    for (const end of possibleEnds(bytes)) {
+        try {
+            const member = await inflate(bytes.subarray(start, end), bytesMax - length);
+            members.push(member);
+            [start, length, failures] = [end, length + member.size, 0];
+        } catch (error) {
+            if (end === bytes.length || ++failures > FALSE_HEADERS_MAX) throw error;
+        }
+        if (length > bytesMax) break;
+    }
+    const output = await new Blob(members).slice(0, bytesMax).arrayBuffer();
     return { bytes: new Uint8Array(output), isCut: length > bytesMax };
 }

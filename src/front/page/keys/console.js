@@ -1,14 +1,16 @@
-// The Console view, which runs Redis commands. Its history ends with the browser tab, because commands can hold secrets.
+// The Console view, which runs Redis commands. Its history is only in memory, because commands can hold secrets.
 import { useAccess } from "../base/access.js";
-import { Confirm, Form, fieldOf, Pending } from "../base/components.js";
+import { Confirm, Form, fieldOf, NOT_SUBMITTED, Pending } from "../base/components.js";
 import { html, useEffect, useRef, useState } from "../base/library.js";
-import { navigate } from "../base/route.js";
-import { remembered, savedLines, saveLines } from "../base/tab.js";
+import { hrefOf, navigate } from "../base/route.js";
+import { remembered } from "../base/tab.js";
 import { complete, lookUp, useCommandDocs } from "./completion.js";
-import { useKeyspaces } from "./keys.js";
+import { NoSuchKeyspace, useKeyspaces } from "./keys.js";
 import { binaryOf, pipeline, readable } from "./redis.js";
+import { forgetReports } from "./usage.js";
 
-/** @typedef {{text: string, commands: string[][], replaced?: string}} Input */
+/** @typedef {{text: string, commands: string[][]}} Input */
+/** @typedef {Input & {replaced: string, settle: (hasRun: boolean) => void}} Unconfirmed */
 /** @typedef {{text: string, isError: boolean}} Printed */
 
 const HISTORY_MAX = 100;
@@ -92,7 +94,11 @@ function print(reply) {
     if (reply === null) return "(nil)";
     if (reply instanceof Error) return `(error) ${reply.message}`;
     if (typeof reply === "bigint") return `(integer) ${reply}`;
-    if (typeof reply === "string") return readable(reply, REPLY_LENGTH_MAX) || "(empty string)";
+    if (typeof reply === "string") {
+        const text = readable(reply, REPLY_LENGTH_MAX);
+        // Quotes tell a string from the other replies, which start with a parenthesis or a number.
+        return /^([("]|\d+\) )/.test(text) ? `"${text}"` : text || "(empty string)";
+    }
     const lines = reply.slice(0, ELEMENTS_MAX).map((element, at, { length }) => {
         const number = `${at + 1}) `.padStart(`${length}) `.length);
         return number + print(element).replaceAll("\n", `\n${" ".repeat(number.length)}`);
@@ -129,8 +135,10 @@ function Prompt({ keyspace, history, submit }) {
     const recalled = useRef(0);
     useEffect(() => {
         recalled.current = history.length;
-        field.current?.form?.scrollIntoView({ block: "nearest" });
     }, [history]);
+    useEffect(() => {
+        field.current?.form?.nextElementSibling?.scrollIntoView({ block: "nearest" });
+    }, [history, line, docs]);
     /** @param {string} completed */
     const choose = (completed) => {
         const input = field.current;
@@ -155,7 +163,7 @@ function Prompt({ keyspace, history, submit }) {
         } else return;
         event.preventDefault();
     };
-    return html`<${Form} class="row fields" submit=${submit} onReset=${() => setLine("")}>
+    return html`<${Form} class="row fields" draftId="console" submit=${submit} onReset=${() => setLine("")}>
         <label>Redis command <textarea name="command" class="mono" rows="2" ref=${field} required autofocus
             autocapitalize="off" spellcheck=${false} placeholder="LRANGE jobs 0 9" onKeyDown=${onKeyDown}
             onInput=${(event) => onText(event.currentTarget.value)}></textarea></label>
@@ -169,29 +177,33 @@ export function Console({ route: [keyspaceName] }) {
     const access = useAccess();
     const { keyspaces, error, reload } = useKeyspaces(access.keyspaces);
     const log = remembered("console", () => /** @type {{command: string, replies: Printed[]}[]} */ ([]));
-    const historyName = `console ${access.user}`;
-    const [history, setHistory] = useState(() => savedLines(historyName));
-    const [unconfirmed, setUnconfirmed] = useState(/** @type {Input | null} */ (null));
+    const kept = remembered("console history", () => ({ lines: /** @type {string[]} */ ([]) }));
+    const [history, setHistory] = useState(kept.lines);
+    const [unconfirmed, setUnconfirmed] = useState(/** @type {Unconfirmed | null} */ (null));
     if (!keyspaces) return html`<${Pending} error=${error} retry=${reload} />`;
     const names = keyspaces.filter(({ family }) => !family).map(({ name }) => name);
-    const keyspace = names.find((name) => name === keyspaceName) ?? names[0];
+    const keyspace = keyspaceName || names[0];
+    if (keyspaceName && !names.includes(keyspace))
+        return html`<h1>Console</h1><${NoSuchKeyspace} name=${keyspace} href=${hrefOf("console")} />`;
     if (!keyspace) return html`<h1>Console</h1><p>This node has no Redis database that you can use.</p>`;
     /** @param {Input} input */
     const run = async ({ text, commands }) => {
+        forgetReports();
         const replies = await pipeline(keyspace, commands, { isRecorded: true });
         const printed = replies.map((reply) => ({ text: print(reply), isError: reply instanceof Error }));
         log.push({ command: `${keyspace}> ${text}`, replies: printed });
         log.splice(0, log.length - HISTORY_MAX);
-        const lines = [...history.filter((earlier) => earlier !== text), text].slice(-HISTORY_MAX);
-        saveLines(historyName, lines);
-        setHistory(lines);
+        kept.lines = [...history.filter((earlier) => earlier !== text), text].slice(-HISTORY_MAX);
+        setHistory(kept.lines);
     };
     /** @param {FormData} data */
     const submit = async (data) => {
         const input = parse(fieldOf(data, "command"));
         const replaced = (await replacedCollections(keyspace, input.commands)).join(", ");
-        if (replaced || input.commands.some(isDestructive)) setUnconfirmed({ ...input, replaced });
-        else await run(input);
+        if (!replaced && !input.commands.some(isDestructive)) return run(input);
+        const hasRun = await new Promise((settle) => setUnconfirmed({ ...input, replaced, settle }));
+        setUnconfirmed(null);
+        return hasRun || NOT_SUBMITTED;
     };
     const entries = log.map(
         ({ command, replies }) => html`<pre><strong>${command}</strong>
@@ -207,7 +219,7 @@ export function Console({ route: [keyspaceName] }) {
         <p class="quiet">Tab completes a command's name, Enter runs it, Shift+Enter adds another, and the up arrow recalls earlier ones.</p>
         ${
             unconfirmed &&
-            html`<${Confirm} title="Run this command?" verb="Run" danger action=${() => run(unconfirmed)} onClose=${() => setUnconfirmed(null)}>
+            html`<${Confirm} title="Run this command?" verb="Run" danger action=${() => run(unconfirmed).then(() => unconfirmed.settle(true))} onClose=${() => unconfirmed.settle(false)}>
             <pre>${unconfirmed.text}</pre>
             ${unconfirmed.replaced && html`<p>It replaces ${unconfirmed.replaced} with a string.</p>`}
             <p>${isGlobal ? "It deletes the keys of all keyspaces." : `It runs in the keyspace ${keyspace}, and its effect cannot be undone.`}</p>

@@ -1,5 +1,6 @@
 // The formats in which the page displays a value.
-import { compactJson, fromEscaped, fromHex, fromText, indentJson, toEscaped, toHex, toText } from "./bytes.js";
+import { fromEscaped, fromHex, fromText, toEscaped, toHex, toText } from "./bytes.js";
+import { indentJson, withLayoutOf } from "./json.js";
 import { printMessagePack } from "./messagepack.js";
 
 // A value is shown as escaped text if at least this part of it is printable.
@@ -24,7 +25,7 @@ function editableText(bytes) {
 }
 
 /**
- * The editor indents JSON only for display, so a value that had one line is saved on one line.
+ * The editor indents JSON only for display, so a value keeps its own layout.
  * @param {string} text
  * @param {Bytes} [original]
  */
@@ -34,8 +35,8 @@ function fromJson(text, original) {
     } catch (error) {
         throw new Error(`The value is not valid JSON: ${error.message}`);
     }
-    const isCompact = original && /^[^\n]+\n?$/.test(toText(original) ?? "");
-    return fromText(isCompact ? compactJson(text) : text);
+    const before = (original && toText(original)) ?? "";
+    return fromText(isJsonObject(before) ? withLayoutOf(before, text) : text);
 }
 
 /**

@@ -67,7 +67,7 @@ export function Groups({ target, summary }) {
     const [state, setState] = useState(/** @type {{groups?: Group[], error?: Error}} */ ({}));
     const [opened, setOpened] = useState(/** @type {string | null} */ (null));
     useEffect(() => {
-        call(target.keyspace, ["XINFO", "GROUPS", target.key]).then(
+        call(target.keyspace.name, ["XINFO", "GROUPS", target.key]).then(
             (reply) => {
                 const groups = /** @type {RedisReply[][]} */ (reply).map((fields) =>
                     Object.fromEntries(pairsOf(fields)),

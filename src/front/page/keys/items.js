@@ -1,10 +1,13 @@
 // How the items of each type of collection are read and changed. All keys and cells are binary strings.
+/** @import {CheckedWrite, Condition} from "./write.js" */
 import { call, pairsOf } from "./redis.js";
+import { doesNotReturn, hasVersion, returns } from "./write.js";
 
 /**
  * `name` is an index, a member, a field or an ID. `value` is an element, a score or a field's value. `fields` has the
- * pairs of a stream's entry.
- * @typedef {{name: string, value?: string, fields?: string[][], ttlMs?: number}} Item
+ * pairs of a stream's entry. The last three properties tell how an element of a list is identified (`locateElement`).
+ * @typedef {{name: string, value?: string, fields?: string[][], ttlMs?: number, isMissing?: boolean,
+ *     isUnique?: boolean, looksUnique?: boolean, listEtag?: string | null}} Item
  */
 
 /**
@@ -14,21 +17,24 @@ import { call, pairsOf } from "./redis.js";
 
 /**
  * `next` is the cursor of the following page, or null.
- * @typedef {{keyspace: string, key: string}} Target
+ * @typedef {{keyspace: Keyspace, key: string}} Target
  * @typedef {{items: Item[], next: string | null}} ItemPage
  * @typedef {(target: Target, cursor: string, limit: number, filter: ItemFilter) => Promise<ItemPage>} Reader
  */
 
 /**
- * `find` looks an item up by its whole name. `inputs` labels the arguments of `add`, which returns a command without
- * its key. `edit` replaces an item's value. That command, `edit` and `remove` give a falsy result if the item is not
- * in the expected state.
+ * `find` looks an item up by its whole name. `inputs` labels the arguments of `add`, and `isAbsent` holds unless the
+ * item that they name exists. `change` gives an item a new value, or removes it if `value` is null. `reread` returns
+ * what has become of an item.
  * @typedef {{label: string, noun: string, columns: string[], inputs: string[], lengthCommand: string, read: Reader,
- *     find?: (target: Target, name: string) => Promise<Item[]>,
- *     add: (values: string[]) => [name: string, ...words: string[]],
- *     edit?: (target: Target, item: Item, value: string) => Promise<unknown>,
- *     remove: (target: Target, item: Item) => Promise<unknown>}} CollectionType
+ *     isEditable?: boolean, find?: (target: Target, name: string) => Promise<Item[]>,
+ *     locate?: (item: Item, page: ItemPage, summary: CollectionSummary) => Item,
+ *     add: (key: string, values: string[]) => RedisCommand, isAbsent?: (key: string, name: string) => Condition,
+ *     change: (key: string, item: Item, value: string | null, id: string) => CheckedWrite,
+ *     reread: (target: Target, item: Item) => Promise<Item>}} CollectionType
  */
+
+const PAGE_SIZE = 100;
 
 /**
  * @template {RedisReply} Reply
@@ -37,7 +43,7 @@ import { call, pairsOf } from "./redis.js";
  * @param {RedisCommand} words the arguments after the key
  * @returns {Promise<Reply>}
  */
-export const run = ({ keyspace, key }, name, ...words) => call(keyspace, [name, key, ...words]);
+export const run = ({ keyspace, key }, name, ...words) => call(keyspace.name, [name, key, ...words]);
 
 /** @type {(cells: string[]) => Item[]} */
 const itemsOf = (cells) => pairsOf(cells).map(([name, value]) => ({ name, value }));
@@ -120,34 +126,59 @@ async function findValue(target, command, name) {
     return value === null ? [] : [{ name, value }];
 }
 
+/** @type {(target: Target, name: string) => Promise<Item[]>} */
+const findMember = async (target, name) => ((await run(target, "SISMEMBER", name)) ? [{ name }] : []);
+
+/** @type {(target: Target, name: string) => Promise<Item[]>} */
+const findScore = (target, name) => findValue(target, "ZSCORE", name);
+
+/** @type {(target: Target, name: string) => Promise<Item[]>} */
+const findField = async (target, name) => withFieldTtls(target, await findValue(target, "HGET", name));
+
+/** @type {(find: (target: Target, name: string) => Promise<Item[]>) => CollectionType["reread"]} */
+const rereadWith =
+    (find) =>
+    async (target, { name }) =>
+        (await find(target, name))[0] ?? { name, isMissing: true };
+
 /**
- * ZADD reports no change if the new score is another spelling of the old one, such as 1.0 for 1.
- * @type {(target: Target, item: Item, score: string) => Promise<unknown>}
+ * The indexes of a queue change all the time, so an element whose value is unique is found by that value. Others need
+ * their index. If the user has seen equal elements, one of them could take that index, so the list must not change.
+ * @type {CollectionType["locate"]}
  */
-async function replaceScore(target, { name, value }, score) {
-    if ((await run(target, "ZSCORE", name)) !== value) return false;
-    return (await run(target, "ZADD", "XX", "CH", score, name)) || (await run(target, "ZSCORE", name)) !== null;
+const locateElement = (item, { items, next }, { etag, count }) => {
+    const looksUnique = items.filter(({ value }) => value === item.value).length === 1;
+    const isUnique = looksUnique && next === null && count <= PAGE_SIZE;
+    return { ...item, isUnique, looksUnique, listEtag: looksUnique ? null : etag };
+};
+
+/** @type {CollectionType["change"]} */
+function changeElement(key, { name: index, value: old = "", isMissing, isUnique, listEtag }, value, id) {
+    if (isMissing) return { conditions: [], commands: [["RPUSH", key, value ?? old]] };
+    if (isUnique)
+        return {
+            conditions: [doesNotReturn(["LPOS", key, old], null), returns(["LPOS", key, old, "RANK", 2], null)],
+            commands: [...(value === null ? [] : [["LINSERT", key, "AFTER", old, value]]), ["LREM", key, 1, old]],
+        };
+    const marker = `removed ${id}`;
+    return {
+        conditions: [returns(["LINDEX", key, index], old), ...(listEtag ? [hasVersion(listEtag)] : [])],
+        commands: [["LSET", key, index, value ?? marker], ...(value === null ? [["LREM", key, 1, marker]] : [])],
+    };
 }
 
-const REPLACE_AT = `if redis.call('LINDEX', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
-redis.call('LSET', KEYS[1], ARGV[1], ARGV[4] or ARGV[3])
-return ARGV[4] and 1 or redis.call('LREM', KEYS[1], 1, ARGV[3])`;
-
-/**
- * Replaces or removes an element of a list. The indexes of a queue change all the time, so the element is found by its
- * value. Only a repeated value needs its index, which a script then checks.
- * @param {Target} target
- * @param {Item} item
- * @param {string[]} replacement one value, or none
- */
-async function replaceElement(target, { name: index, value: old = "" }, ...replacement) {
-    const { keyspace, key } = target;
-    if ((await run(target, "LPOS", old, "RANK", 2)) !== null)
-        return call(keyspace, ["EVAL", REPLACE_AT, 1, key, index, old, `removed ${Math.random()}`, ...replacement]);
-    const inserts = replacement.map((value) => ["LINSERT", key, "AFTER", old, value]);
-    /** @type {bigint[]} */
-    const replies = await call(keyspace, ["MULTI"], ...inserts, ["LREM", key, 1, old], ["EXEC"]);
-    return replies.at(-1);
+/** @type {CollectionType["reread"]} */
+async function rereadElement({ keyspace, key }, { name, value: old = "", looksUnique }) {
+    /** @type {[string | null, bigint[]]} */
+    const [value, indexes] = await call(
+        keyspace.name,
+        ["MULTI"],
+        ["LINDEX", key, name],
+        ["LPOS", key, old, "COUNT", 2],
+        ["EXEC"],
+    );
+    if (looksUnique && indexes.length === 1) return { name: String(indexes[0]), value: old, isUnique: true };
+    return value === null ? { name, isMissing: true } : { name, value };
 }
 
 /** @type {Record<string, CollectionType>} */
@@ -159,9 +190,11 @@ export const TYPES = {
         inputs: ["Value"],
         lengthCommand: "LLEN",
         read: readList,
-        add: ([value]) => ["RPUSH", value],
-        edit: replaceElement,
-        remove: replaceElement,
+        isEditable: true,
+        locate: locateElement,
+        add: (key, [value]) => ["RPUSH", key, value],
+        change: changeElement,
+        reread: rereadElement,
     },
     set: {
         label: "Set",
@@ -170,9 +203,14 @@ export const TYPES = {
         inputs: ["Member"],
         lengthCommand: "SCARD",
         read: readSet,
-        find: async (target, name) => ((await run(target, "SISMEMBER", name)) ? [{ name }] : []),
-        add: ([member]) => ["SADD", member],
-        remove: (target, { name }) => run(target, "SREM", name),
+        find: findMember,
+        add: (key, [member]) => ["SADD", key, member],
+        isAbsent: (key, member) => returns(["SISMEMBER", key, member], 0),
+        change: (key, { name }) => ({
+            conditions: [returns(["SISMEMBER", key, name], 1)],
+            commands: [["SREM", key, name]],
+        }),
+        reread: rereadWith(findMember),
     },
     zset: {
         label: "Sorted set",
@@ -181,10 +219,15 @@ export const TYPES = {
         inputs: ["Member", "Score"],
         lengthCommand: "ZCARD",
         read: readSortedSet,
-        find: (target, name) => findValue(target, "ZSCORE", name),
-        add: ([member, score]) => ["ZADD", "NX", score, member],
-        edit: replaceScore,
-        remove: (target, { name }) => run(target, "ZREM", name),
+        isEditable: true,
+        find: findScore,
+        add: (key, [member, score]) => ["ZADD", key, score, member],
+        isAbsent: (key, member) => returns(["ZSCORE", key, member], null),
+        change: (key, { name, value: old }, score) => ({
+            conditions: [returns(["ZSCORE", key, name], old ?? null)],
+            commands: [score === null ? ["ZREM", key, name] : ["ZADD", key, score, name]],
+        }),
+        reread: rereadWith(findScore),
     },
     hash: {
         label: "Hash",
@@ -193,12 +236,15 @@ export const TYPES = {
         inputs: ["Field", "Value"],
         lengthCommand: "HLEN",
         read: readHash,
-        find: async (target, name) => withFieldTtls(target, await findValue(target, "HGET", name)),
-        add: (pair) => ["HSETNX", ...pair],
-        edit: async (target, { name, value: old }, value) =>
-            (await run(target, "HGET", name)) === old &&
-            run(target, "HSETEX", "FXX", "KEEPTTL", "FIELDS", 1, name, value),
-        remove: (target, { name }) => run(target, "HDEL", name),
+        isEditable: true,
+        find: findField,
+        add: (key, pair) => ["HSET", key, ...pair],
+        isAbsent: (key, field) => returns(["HEXISTS", key, field], 0),
+        change: (key, { name, value: old }, value) => ({
+            conditions: [returns(["HGET", key, name], old ?? null)],
+            commands: [value === null ? ["HDEL", key, name] : ["HSETEX", key, "KEEPTTL", "FIELDS", 1, name, value]],
+        }),
+        reread: rereadWith(findField),
     },
     stream: {
         label: "Stream",
@@ -207,8 +253,10 @@ export const TYPES = {
         inputs: ["Field", "Value"],
         lengthCommand: "XLEN",
         read: readStream,
-        add: (pair) => ["XADD", "*", ...pair],
-        remove: (target, { name }) => run(target, "XDEL", name),
+        add: (key, pair) => ["XADD", key, "*", ...pair],
+        // An entry never changes, and its ID is not used again.
+        change: (key, { name }) => ({ conditions: [], commands: [["XDEL", key, name]] }),
+        reread: async (_, item) => item,
     },
 };
 
@@ -225,7 +273,6 @@ export const cellsOf = ({ name, value, fields = [] }) => [
     ...fields.flat(),
 ];
 
-const PAGE_SIZE = 100;
 const SEARCH_PAGE_SIZE = 1000;
 const SEARCH_REQUESTS_MAX = 20;
 // This many items of the greatest size fit in a response.

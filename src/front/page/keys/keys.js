@@ -2,14 +2,15 @@
 /** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
 import { getJson, useResource } from "../base/api.js";
-import { Pending, SearchInput, Select } from "../base/components.js";
+import { NotFound, Pending, SearchInput, Select } from "../base/components.js";
 import { html, useEffect, useState } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
-import { fromBinary, parseName, percentDecode, percentEncode, toBinary } from "./bytes.js";
+import { fromBinary, nameText, parseName, percentDecode, percentEncode, toBinary } from "./bytes.js";
 import { Editor, NewKey, UnsavedKeys } from "./editor.js";
 import { TYPE_LABELS } from "./items.js";
 import { isSearch } from "./listing.js";
 import { PurgeButton } from "./purge.js";
+import { binaryOf } from "./redis.js";
 import { RejectedWrites } from "./rejected.js";
 import { Tree } from "./tree.js";
 
@@ -55,6 +56,11 @@ export function useKeyspaces(scope) {
     return { keyspaces: result.keyspaces, error: error ?? result.error, reload };
 }
 
+/** @param {{name: string, href: string}} props */
+export function NoSuchKeyspace({ name, href }) {
+    return html`<${NotFound} title=${`No such keyspace: ${name}.`} href=${href}>Choose one of your keyspaces<//>`;
+}
+
 /**
  * The route holds the keyspace, the selected key, and "new" if the form for a new key is shown.
  * @param {ViewProps} props
@@ -62,17 +68,20 @@ export function useKeyspaces(scope) {
 export function Keys({ route: [keyspaceName, name, action] }) {
     const access = useAccess();
     const { keyspaces, error, reload } = useKeyspaces(access.keyspaces);
-    const [filter, setFilter] = useState(access.prefix);
+    const scope = binaryOf(access.prefix);
+    const [filter, setFilter] = useState(nameText(scope));
     const [hasFolders, setHasFolders] = useState(true);
     const [pattern, setPattern] = useState("");
     const [type, setType] = useState("");
     const [revision, setRevision] = useState(0);
     if (!keyspaces) return html`<${Pending} error=${error} retry=${reload} />`;
-    const keyspace = keyspaces.find((each) => each.name === keyspaceName) ?? keyspaces[0];
+    const keyspace = keyspaceName ? keyspaces.find((each) => each.name === keyspaceName) : keyspaces[0];
+    if (!keyspace && keyspaceName)
+        return html`<h1>Keys</h1><${NoSuchKeyspace} name=${keyspaceName} href=${hrefOf("keys")} />`;
     if (!keyspace)
         return html`<h1>Keys</h1><p>This node has no keyspaces that you can browse.${!access.isMember && " A roaming peer stores only optimistic keyspaces. To browse strong keyspaces, open a member's page."}</p>`;
     const onChanged = () => setRevision((old) => old + 1);
-    const prefix = parseName(access.prefix.startsWith(filter) ? access.prefix : filter);
+    const prefix = scope.startsWith(parseName(filter)) ? scope : parseName(filter);
     const isNew = action === "new";
     const selected = name === undefined || isNew ? undefined : toBinary(percentDecode(name));
     // Redis commands cannot reach a channel.
@@ -96,7 +105,7 @@ export function Keys({ route: [keyspaceName, name, action] }) {
         ${keyspace.paused && html`<p>Writes stay tentative until an administrator runs <code>brusio keyspaces resume ${keyspace.name}</code>.</p>`}
         <div class="columns even">
             <${Tree} key=${JSON.stringify([keyspace.name, hasFolders, prefix, pattern, type])} ...${{ range, selected, revision, onSelect }} hasEditor=${name !== undefined} />
-            ${selected !== undefined && html`<${Editor} key=${`${keyspace.name} ${name}`} keyspace=${keyspace} name=${name} onChanged=${onChanged} />`}
+            ${selected !== undefined && html`<${Editor} key=${`${keyspace.name} ${name}`} ...${{ keyspace, name, revision, onChanged }} />`}
             ${isNew && html`<${NewKey} key=${keyspace.name} keyspace=${keyspace} onChanged=${onChanged} />`}
         </div>
         ${keyspace.first_wins && html`<${RejectedWrites} keyspace=${keyspace} prefix=${prefix} />`}`;

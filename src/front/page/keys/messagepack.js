@@ -1,6 +1,7 @@
 // Shows MessagePack as JSON.
 import { Decoder, ExtData } from "../vendor/msgpack.js";
-import { indentJson, toEscaped } from "./bytes.js";
+import { toEscaped } from "./bytes.js";
+import { indentJson } from "./json.js";
 
 /** The library allocates an array when it reads the length, so a few bytes could claim all of the tab's memory. */
 class BoundedDecoder extends Decoder {
@@ -21,11 +22,13 @@ class BoundedDecoder extends Decoder {
  */
 function toJson(value) {
     if (value instanceof Uint8Array) return JSON.stringify(toEscaped(value.slice()));
-    if (value instanceof ExtData) return toJson({ extension: value.type, data: value.data });
+    if (value instanceof ExtData) return `{"extension":${value.type},"data":${toJson(value.data)}}`;
     if (Array.isArray(value)) return `[${value.map(toJson).join()}]`;
     if (typeof value === "string" || value instanceof Date) return JSON.stringify(value);
     if (typeof value !== "object" || value === null) return String(value);
-    const fields = Object.entries(value).map(([name, field]) => `${JSON.stringify(name)}:${toJson(field)}`);
+    const fields = Object.entries(value).map(
+        ([name, field]) => `${name.slice(name.indexOf(" ") + 1)}:${toJson(field)}`,
+    );
     return `{${fields.join()}}`;
 }
 
@@ -36,10 +39,9 @@ function toJson(value) {
 export function printMessagePack(bytes) {
     const isContainer = (bytes[0] >= 0x80 && bytes[0] <= 0x9f) || (bytes[0] >= 0xdc && bytes[0] <= 0xdf);
     if (!isContainer) return null;
-    const decoder = new BoundedDecoder({
-        useBigInt64: true,
-        mapKeyConverter: (key) => (typeof key === "string" ? key : toJson(key)),
-    });
+    // A map becomes an object, so each key gets a number that keeps it apart from the others. toJson removes it.
+    let keys = 0;
+    const decoder = new BoundedDecoder({ useBigInt64: true, mapKeyConverter: (key) => `${keys++} ${toJson(key)}` });
     decoder.elementsLeft = bytes.length;
     try {
         return indentJson(toJson(decoder.decode(bytes)));

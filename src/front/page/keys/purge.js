@@ -1,11 +1,12 @@
 // The dialog that deletes all keys with a prefix. It counts them first, and deletes only after a confirmation.
 /** @import {UsageReport} from "./usage.js" */
 import { Dialog, ErrorMessage } from "../base/components.js";
+import { errorOfReply } from "../base/errors.js";
 import { count, size } from "../base/format.js";
 import { html, useEffect, useRef, useState } from "../base/library.js";
-import { binaryField, fromBinary, fullName, parseName, shortName } from "./bytes.js";
+import { binaryField, fromBinary, fullName, nameText, parseName, shortName } from "./bytes.js";
 import { call, literalGlob, pipeline } from "./redis.js";
-import { emptyReport, measure, repeatWithPauses } from "./usage.js";
+import { emptyReport, forgetReports, measure, repeatWithPauses } from "./usage.js";
 
 /**
  * `deleted` is present once the deletion has started. `isRunning` applies to the count or to the deletion.
@@ -33,10 +34,11 @@ function deleteKeys(keyspace, purge, signal, onProgress) {
         signal.throwIfAborted();
         // The request is not aborted, so that the count stays exact after a stop.
         const commands = keys.map((key) => ["UNLINK", key]);
+        forgetReports();
         const replies = await pipeline(keyspace, commands);
         purge.deleted = (purge.deleted ?? 0) + replies.filter((reply) => reply === 1n).length;
         const error = replies.find((reply) => reply instanceof Error);
-        if (error) throw error;
+        if (error) throw errorOfReply(error);
         cursor = next;
         return cursor === "0" ? null : performance.now() - started;
     };
@@ -62,7 +64,7 @@ function PurgeStatus({ keyspace, purge: { prefix, report, deleted, isRunning, is
 
 /** @param {{keyspace: string, prefix: string, onChanged: () => void, close: () => void}} props */
 function PurgeForm({ keyspace, prefix, onChanged, close }) {
-    const [text, setText] = useState(prefix && fullName(fromBinary(prefix)));
+    const [text, setText] = useState(nameText(prefix));
     const [purge, setPurge] = useState(/** @type {Purge | null} */ (null));
     const controller = useRef(new AbortController());
     useEffect(() => () => controller.current.abort(), []);

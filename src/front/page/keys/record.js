@@ -1,5 +1,5 @@
-// Reads and writes one key. Besides the value, a read returns the ETag, the expiry time and any conflicting versions,
-// which the editor needs in order to save without losing data.
+// Reads one key. Besides the value, a read returns the ETag, the expiry time and any conflicting versions, which the
+// editor needs in order to save without losing data.
 import { getJson, request } from "../base/api.js";
 import { fromBase64, fromText, percentDecode, toBinary } from "./bytes.js";
 import { call } from "./redis.js";
@@ -8,7 +8,11 @@ import { call } from "./redis.js";
 const EDITABLE_BYTES_MAX = 1 << 20;
 // A node limits the size of a request line.
 const ENCODED_KEY_LENGTH_MAX = 24 << 10;
+const NOT_FOUND = 404;
 export const OUTCOME_POLL_MS = 2000;
+
+/** @type {KeyState} */
+export const MISSING = { type: "none", etag: null };
 
 /**
  * Returns whether a URL can name the key. A browser removes the path segments "." and "..", even if they are encoded.
@@ -62,7 +66,12 @@ async function readOptimistic(path) {
         page = next.conflicts;
         json.conflicts.push(...page);
     }
-    return { ...versionOf(json), conflicts: json.conflicts.map(versionOf), etag: response.headers.get("ETag") };
+    return {
+        type: "string",
+        ...versionOf(json),
+        conflicts: json.conflicts.map(versionOf),
+        etag: response.headers.get("ETag"),
+    };
 }
 
 /** @param {string} path */
@@ -70,76 +79,37 @@ async function readStrong(path) {
     const response = await request("GET", path);
     const bytes = new Uint8Array(await response.arrayBuffer());
     const expires = response.headers.get("Brusio-Expires");
-    return { bytes, expires, conflicts: [], etag: response.headers.get("ETag") };
+    return { type: "string", bytes, expires, conflicts: [], etag: response.headers.get("ETag") };
 }
 
 /**
  * Returns only the size, the ETag and the expiry time if the value is too large for the editor.
  * @param {Keyspace} keyspace
  * @param {string} key
- * @returns {Promise<KeyRecord>}
+ * @returns {Promise<KeyState>}
  */
-export async function read(keyspace, key) {
+async function readString(keyspace, key) {
     const path = pathOf(keyspace, key);
     // A response to HEAD has no error message, so a request that fails is repeated with GET.
     const head = await request("HEAD", path).catch(() => request("GET", path));
     const size = Number(head.headers.get("Content-Length"));
     if (size > EDITABLE_BYTES_MAX)
-        return { bytes: null, size, etag: head.headers.get("ETag"), expires: head.headers.get("Brusio-Expires") };
+        return { type: "string", size, etag: head.headers.get("ETag"), expires: head.headers.get("Brusio-Expires") };
     return keyspace.mode === "optimistic" ? readOptimistic(path) : readStrong(path);
 }
 
 /**
- * Like `read`, but returns a summary if the key holds a collection.
+ * Reads a key of any type, which may be missing.
  * @param {Keyspace} keyspace
  * @param {string} key
- * @returns {Promise<{record?: KeyRecord, summary?: CollectionSummary}>}
+ * @returns {Promise<KeyState>}
  */
-export async function readAnyType(keyspace, key) {
+export async function readKey(keyspace, key) {
     // The type comes first, because a plain read of a collection would count as an error in the node's metrics.
     const hasTypes = keyspace.mode === "strong";
     const type = hasTypes ? await call(keyspace.name, ["TYPE", toBinary(percentDecode(key))]) : "string";
-    if (type === "string" || type === "none") return { record: await read(keyspace, key) };
-    return { summary: await readSummary(keyspace, key) };
+    if (type === "none") return MISSING;
+    return (type === "string" ? readString : readSummary)(keyspace, key).catch((error) =>
+        error.status === NOT_FOUND ? MISSING : Promise.reject(error),
+    );
 }
-
-/**
- * Like `read`, but returns a record without an ETag if the key does not exist.
- * @param {Keyspace} keyspace
- * @param {string} key
- * @returns {Promise<KeyRecord>}
- */
-export async function readIfExists(keyspace, key) {
-    try {
-        return await read(keyspace, key);
-    } catch (error) {
-        if (error.status !== 404) throw error;
-        return { bytes: null, size: 0, etag: null };
-    }
-}
-
-/**
- * @param {string | null} etag the version that the key must have, or null if the key must not exist
- * @returns {Record<string, string>}
- */
-const precondition = (etag) => (etag === null ? { "If-None-Match": "*" } : { "If-Match": etag });
-
-/**
- * @param {Keyspace} keyspace
- * @param {string} key
- * @param {Bytes} bytes
- * @param {string | null} etag
- * @param {number | null} ttl in seconds, or null if the key never expires
- */
-export function write(keyspace, key, bytes, etag, ttl) {
-    const path = pathOf(keyspace, key) + (ttl === null ? "" : `?ttl=${ttl}`);
-    return request("PUT", path, { body: bytes, headers: precondition(etag) });
-}
-
-/**
- * @param {Keyspace} keyspace
- * @param {string} key
- * @param {string} etag
- */
-export const remove = (keyspace, key, etag) =>
-    request("DELETE", pathOf(keyspace, key), { headers: precondition(etag) });

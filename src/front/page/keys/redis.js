@@ -1,5 +1,6 @@
 // Runs Redis commands through /v1/call. Arguments and string replies are binary strings.
 import { request } from "../base/api.js";
+import { errorOfReply } from "../base/errors.js";
 import { fromBinary, fromText, fullName, toBinary, toText } from "./bytes.js";
 
 const TIMEOUT_MS = 60000;
@@ -13,7 +14,7 @@ export function readable(binary, lengthMax = TEXT_LENGTH_MAX) {
     const isLong = binary.length > lengthMax;
     // The cut must not divide a character.
     const start = isLong ? binary.slice(0, lengthMax).replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, "") : binary;
-    const lines = toText(fromBinary(start)) === null ? [start] : start.split(/\r?\n/);
+    const lines = toText(fromBinary(start)) === null ? [start] : start.split("\n");
     return lines.map((line) => line && fullName(fromBinary(line))).join("\n") + (isLong ? "… (truncated)" : "");
 }
 
@@ -76,7 +77,7 @@ export async function pipeline(keyspace, commands, { signal, isRecorded = false 
 }
 
 /**
- * Returns the reply to the last command. Throws the first error.
+ * Returns the reply to the last command. Throws the first error, in the page's words.
  * @template {RedisReply} Reply
  * @param {string} keyspace
  * @param {RedisCommand[]} commands
@@ -84,6 +85,6 @@ export async function pipeline(keyspace, commands, { signal, isRecorded = false 
 export async function call(keyspace, ...commands) {
     const replies = await pipeline(keyspace, commands);
     const error = replies.flat().find((reply) => reply instanceof Error);
-    if (error) throw error;
+    if (error) throw errorOfReply(error);
     return /** @type {Reply} */ (replies.at(-1));
 }

@@ -1,4 +1,5 @@
 // The field for a key's TTL, which all types share.
+import { msUntil } from "../base/clock.js";
 import { fieldOf } from "../base/components.js";
 import { html, useState } from "../base/library.js";
 
@@ -6,9 +7,7 @@ import { html, useState } from "../base/library.js";
 const UNIT_SECONDS = { d: 86400, h: 3600, m: 60, s: 1 };
 
 /** @param {string | null} [expires] */
-export function remainingTtl(expires) {
-    return expires ? Math.max(1, Math.ceil((new Date(expires).getTime() - Date.now()) / 1000)) : null;
-}
+const remainingSeconds = (expires) => (expires ? Math.max(1, Math.ceil(msUntil(expires) / 1000)) : 0);
 
 /**
  * Example: "2h 30m 5s".
@@ -29,22 +28,28 @@ function printTtl(seconds) {
  * @param {{expires?: string | null}} props
  */
 export function TtlField({ expires }) {
-    const [initial] = useState(() => printTtl(remainingTtl(expires) ?? 0));
+    const [initial] = useState(() => printTtl(remainingSeconds(expires)));
     return html`<input type="hidden" name="initial_ttl" defaultValue=${initial} />
         <label>TTL <small class="quiet">such as 90s, 15m, 2h or 30d</small>
             <input name="ttl" class="short" placeholder="Never expires" autocapitalize="off" autocomplete="off" defaultValue=${initial} /></label>`;
 }
 
-/** @param {FormData} data */
-export const isTtlUnchanged = (data) => fieldOf(data, "ttl").trim() === fieldOf(data, "initial_ttl");
+/**
+ * @param {string | null} [expires]
+ * @param {TtlChange} [change]
+ */
+export function describeTtl(expires, change) {
+    const seconds = change === undefined ? remainingSeconds(expires) : change;
+    return seconds ? `TTL ${printTtl(seconds)}` : "No TTL";
+}
 
 /**
- * Returns the seconds in a form's TtlField, or null if the key is never to expire. A number without a unit is seconds.
+ * Reads a form's TtlField. A number without a unit is seconds.
  * @param {FormData} data
- * @param {string | null} [expires] the key's current expiry time, which an untouched field keeps
+ * @returns {TtlChange}
  */
-export function submittedTtl(data, expires) {
-    if (isTtlUnchanged(data)) return remainingTtl(expires);
+export function submittedTtl(data) {
+    if (fieldOf(data, "ttl").trim() === fieldOf(data, "initial_ttl")) return undefined;
     const text = fieldOf(data, "ttl").trim().toLowerCase();
     if (text === "") return null;
     const parts = /^(\d+ *[dhms] *)+$|^\d+$/.test(text) ? [...text.matchAll(/(\d+) *([dhms]?)/g)] : [];

@@ -1,5 +1,6 @@
 // Adds up the pages of /v1/usage, as `brusio usage` does. The memory use does not depend on the number of keys.
 import { getJson, sleep } from "../base/api.js";
+import { forgetTabState, remembered } from "../base/tab.js";
 import { binaryField, fromBinary, percentEncode } from "./bytes.js";
 
 /**
@@ -27,6 +28,16 @@ export const emptyReport = () => ({
     progress: 0,
     cursor: "0",
 });
+
+/**
+ * Returns the report of a range, which is kept while the user looks at other views, such as one of its keys.
+ * @param {{keyspace: string, prefix: string}} range
+ */
+export const keptReport = ({ keyspace, prefix }) =>
+    remembered(`usage ${keyspace} ${prefix}`, () => ({ report: emptyReport(), time: new Date() }));
+
+/** Call this when the page changes keys. */
+export const forgetReports = () => forgetTabState("usage ");
 
 /**
  * @param {UsageReport} report

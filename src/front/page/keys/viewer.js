@@ -75,6 +75,7 @@ function noteOn(format, output, readOnly) {
     if (format === COMPRESSED && output)
         return `Decompressed to ${size(output.bytes.length)}. This format is read-only.`;
     if (readOnly) return null;
+    if (format === "json") return "Saving keeps the value's own white space. To change that, use Text.";
     if (format === "hex") return "Saving ignores the ASCII column.";
     return format === "messagepack" && "This format is read-only.";
 }

@@ -1,7 +1,7 @@
 // The form for adding a link, which the Add button and the phone's share menu open.
 import { getJson, withQuery } from "../base/api.js";
 import { Form, fieldOf } from "../base/components.js";
-import { html } from "../base/library.js";
+import { html, useRef } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
 import { findLink, isInvalidLink } from "./address.js";
 import { useLinksContext } from "./context.js";
@@ -34,17 +34,22 @@ async function checkLink(link) {
 export function Add({ link = "", title, text, channel }) {
     const { canPost } = useLinksContext();
     const writeNote = useNoteWriter();
+    // The form stays until the browser has opened the thread.
+    const isPosted = useRef(false);
+    const draftId = channel ? `add-to ${channel}` : `add ${link}`;
     if (!canPost) return html`<h1>Add a link</h1><p>You do not have write access to any channel.</p>`;
     /** @param {FormData} data */
     const submit = async (data) => {
         const entered = fieldOf(data, "link").trim();
+        if (isPosted.current) return;
         await checkLink(entered);
         await writeNote(entered, data);
+        isPosted.current = true;
         location.replace(hrefOf("links", "thread", entered));
     };
     return html`<h1>Add a link</h1>
-        <${Form} class="card" draftId=${`add ${link}`} submit=${submit} aria-label="New link">
+        <${Form} class="card" draftId=${draftId} submit=${submit} aria-label="New link">
             <label>Link <input name="link" required inputmode="url" autocapitalize="none" autocomplete="off" autofocus=${!link} defaultValue=${link} /></label>
-            <${NewNoteFields} title=${title ?? ""} text=${text} channel=${channel} />
+            <${NewNoteFields} draftId=${draftId} title=${title ?? ""} text=${text} channel=${channel} />
         <//>`;
 }

@@ -1,6 +1,7 @@
 // Displays an author: an identicon, and the display name or a short form of the author's id.
 import { html } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
+import { stored } from "../offline/storage.js";
 
 const GRID = 5;
 
@@ -30,9 +31,15 @@ export function shortId(author) {
     return `${author.slice(0, 4)} ${author.slice(4, 8)}`;
 }
 
-/** @param {{author: string, name?: string | null, isMe?: boolean}} props */
-export function Author({ author, name, isMe }) {
+/**
+ * The short id follows the name if `hasNamesake` is set, which by default depends on the authors of the notes.
+ * @param {{author: string, name?: string | null, isMe?: boolean, hasNamesake?: boolean}} props
+ */
+export function Author({ author, name, isMe, hasNamesake }) {
+    const showsId =
+        name &&
+        (hasNamesake || Object.entries(stored.sync.names).some(([id, other]) => other === name && id !== author));
     return html`<a class="author" href=${hrefOf("links", "author", author)} title=${`Author ID ${author}`}>
-        <${Identicon} author=${author} /> <span>${name || shortId(author)}</span>${isMe && html` <small>(you)</small>`}
+        <${Identicon} author=${author} /> <span>${name || shortId(author)}</span>${showsId && html` <small class="quiet">${shortId(author)}</small>`}${isMe && html` <small>(you)</small>`}
     </a>`;
 }

@@ -1,7 +1,7 @@
 // One channel: its notes, and the actions that apply to the whole channel.
 import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
-import { ConfirmButton } from "../base/components.js";
+import { ConfirmButton, NotFound } from "../base/components.js";
 import { count } from "../base/format.js";
 import { html } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
@@ -38,6 +38,8 @@ export function Channel({ name }) {
     </div>`;
     if (!channel && lost.some((each) => each.name === name))
         return html`<h1>${name}</h1><p>You no longer have access to this channel.</p>`;
-    return html`<div class="row headline"><h1>${name}</h1>${channel && actions}</div>
+    if (!channel)
+        return html`<h1>${name}</h1><${NotFound} title="No such channel." href=${hrefOf("links")}>Open the newest links<//>`;
+    return html`<div class="row headline"><h1>${name}</h1>${actions}</div>
         <${LinkList} filter=${{ channel: name }} empty="This channel has no notes yet." />`;
 }

@@ -1,7 +1,7 @@
 // The Links view, for reading and writing notes. The API calls a note an annotation.
 import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
-import { ActionButton } from "../base/components.js";
+import { ActionButton, NotFound } from "../base/components.js";
 import { lazy } from "../base/lazy.js";
 import { html, useLayoutEffect, useRef } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
@@ -14,7 +14,7 @@ import { Channels } from "./channels.js";
 import { LinksProvider, useLinksContext } from "./context.js";
 import { Feed } from "./feed.js";
 import { LinkEntries, LinkList } from "./list.js";
-import { LostChannels } from "./lost.js";
+import { HiddenNotes, LostChannels } from "./lost.js";
 import { NameForm } from "./name.js";
 import { FrequentTags, Tags } from "./tags.js";
 import { Thread } from "./thread.js";
@@ -25,7 +25,9 @@ const Export = lazy(async () => (await import("../files/export.js")).Export);
 const Devices = lazy(async () => (await import("../people/devices.js")).Devices);
 const Moderation = lazy(async () => (await import("../people/moderation.js")).Moderation);
 
-const LOOKS_LIKE_LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/#]+\.[a-z]{2,}([/?#:]\S*)?\s*$)/i;
+const LOOKS_LIKE_LINK = /^([a-z][a-z0-9+.-]*:\/\/|magnet:\?|urn:\S|[^\s/#]+\.[a-z]{2,}([/?#:]\S*)?$)/i;
+// Text such as "Re:Zero" or "isbn:0262033844" is more often a word than a link.
+const MAY_BE_LINK = /^[a-z][a-z0-9+.-]*:\S+$/i;
 
 /**
  * If the input is a link, opens the notes on that link. Any other input starts a text search. The "/" key focuses the
@@ -33,7 +35,7 @@ const LOOKS_LIKE_LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/#]+\.[a-z]{2,}([/?#:]\S*
  * @param {{query: string, channel: string | null}} props
  */
 function SearchBox({ query, channel }) {
-    const { canPost } = useLinksContext();
+    const { canPost, allNotes } = useLinksContext();
     const field = useRef(/** @type {HTMLInputElement | null} */ (null));
     useLayoutEffect(() => {
         /** @param {KeyboardEvent} event */
@@ -50,7 +52,8 @@ function SearchBox({ query, channel }) {
     const submit = (event) => {
         event.preventDefault();
         const text = String(new FormData(event.currentTarget).get("text")).trim();
-        if (text !== "") navigate("links", LOOKS_LIKE_LINK.test(text) ? "thread" : "search", text);
+        const isLink = LOOKS_LIKE_LINK.test(text) || allNotes.some(({ link }) => link.original === text);
+        if (text !== "") navigate("links", isLink ? "thread" : "search", text);
     };
     return html`<form role="search" class="search" onSubmit=${submit}>
         <label for="search" class="hidden">Paste a link to see its notes, or enter text to search for</label>
@@ -126,7 +129,7 @@ const TABS = {
     thread: (link) => html`<${Thread} key=${link} link=${link} />`,
     page: (_, [link, title]) => html`<${Thread} key=${link} link=${link} suggestedTitle=${title} />`,
     add: (key, [link, title, text]) => html`<${Add} key=${key} link=${link} title=${title} text=${text} />`,
-    "add-to": (channel) => html`<${Add} channel=${channel} />`,
+    "add-to": (channel) => html`<${Add} key=${`to ${channel}`} channel=${channel} />`,
     tags: () => html`<${Tags} />`,
     tag: (_, [tag, channel]) =>
         html`<h1>Tagged “${tag}”${channel && ` in ${channel}`}</h1><${LinkList} filter=${{ tag, channel }} empty="No note has this tag." />`,
@@ -141,7 +144,9 @@ const TABS = {
     muted: () => html`<${MutedAuthors} />`,
     author: (author) => html`<${Profile} author=${author} />`,
     search: (q) =>
-        html`<h1>Results for “${q}”</h1><${LinkList} filter=${{ q }} empty="No note contains all of these words in its text, tags or link." />`,
+        html`<h1>Results for “${q}”</h1>
+        ${MAY_BE_LINK.test(q) && html`<p><a href=${hrefOf("links", "thread", q)}>Open “${q}” as a link</a></p>`}
+        <${LinkList} filter=${{ q }} empty="No note contains all of these words in its text, tags or link." />`,
 };
 
 const CHANNEL_TABS = ["channel", "add-to", "import", "export", "moderation"];
@@ -182,11 +187,15 @@ function Layout({ route: [tab, ...rest] }) {
     const { channels, lost } = useLinksContext();
     const argument = rest.join("/");
     const channel = CHANNEL_TABS.includes(tab) ? argument : null;
+    const otherTab = tab
+        ? html`<${NotFound} title="This page does not exist." href=${hrefOf("links")}>Open the newest links<//>`
+        : html`<${Newest} />`;
     return html`<${SearchBox} query=${tab === "search" || tab === "thread" ? argument : ""} channel=${channel} />
         <${TabBar} selected=${tab} />
         <${LostChannels} lost=${lost} hasChannels=${channels.length > 0} />
+        <${HiddenNotes} />
         <div class=${LINK_TABS.includes(tab) ? "columns focused" : "columns"}>
-            <div>${Object.hasOwn(TABS, tab) ? TABS[tab](argument, rest) : html`<${Newest} />`}</div>
+            <div>${Object.hasOwn(TABS, tab) ? TABS[tab](argument, rest) : otherTab}</div>
             <div class="sidebar">
                 <${Channels} selected=${channel} />
                 ${tab !== "tags" && html`<${FrequentTags} channel=${channel} />`}

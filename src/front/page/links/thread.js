@@ -14,7 +14,7 @@ import { Feed } from "./feed.js";
 import { Note } from "./note.js";
 import { AverageRating } from "./rating.js";
 import { summarize } from "./summary.js";
-import { NewNoteForm, newNoteDraftId } from "./write.js";
+import { NewNoteForm, newNoteDraftId, OrphanedDrafts } from "./write.js";
 
 const PAGE_SIZE = 50;
 const POLL_MS_MIN = 1000;
@@ -113,7 +113,7 @@ function useThread(text) {
     const { value, error } = useResource(withQuery("/v1/link", { link: text }));
     const thread = useMemo(() => {
         const link = value?.link ?? provisionalLink(text);
-        return { unmuted: select(notes, { link }), all: select(allNotes, { link }) };
+        return { resolved: link, unmuted: select(notes, { link }), all: select(allNotes, { link }) };
     }, [text, value, notes]);
     return { ...thread, invalid: isInvalidLink(error) ? error : null };
 }
@@ -124,9 +124,11 @@ function useThread(text) {
  */
 export function Thread({ link, suggestedTitle = "" }) {
     const [showsMuted, setShowsMuted] = useState(false);
+    // Saving an orphaned edit brings its note back, which must then not continue the same draft.
+    const [closedDrafts, setClosedDrafts] = useState(0);
     const [limit, setLimit] = useState(PAGE_SIZE);
-    const { canPost, markRead, reload } = useLinksContext();
-    const { unmuted, all, invalid } = useThread(link);
+    const { me, canPost, markRead, reload } = useLinksContext();
+    const { resolved, unmuted, all, invalid } = useThread(link);
     const notes = showsMuted ? all : unmuted;
     const { roots, replies } = useMemo(
         () => buildTree(notes.toReversed().sort((a, b) => a.created.localeCompare(b.created))),
@@ -140,16 +142,17 @@ export function Thread({ link, suggestedTitle = "" }) {
     useEffect(() => {
         document.title = `${safeText(heading)} · Brusio`;
     }, [heading]);
-    if (invalid && all.length === 0) return html`<${ErrorMessage} error=${invalid} />`;
+    if (invalid && all.length === 0) return html`<${ErrorMessage} error=${invalid} /><${Matches} text=${link} />`;
     return html`
         <${Header} link=${link} parsed=${parsed} heading=${heading} notes=${notes} />
         ${notes.length === 0 && html`<p>This link has no notes yet.</p>`}
-        <ol class="notes" aria-label="Notes">
+        <ol key=${closedDrafts} class="notes" aria-label="Notes">
             ${roots.slice(0, limit).map((note) => html`<${Subtree} key=${note.id} note=${note} replies=${replies} linkTitle=${title} onChanged=${reload} />`)}
         </ol>
         <${ShowMore} load=${limit < roots.length ? () => setLimit(limit + PAGE_SIZE) : null} />
+        <${OrphanedDrafts} link=${resolved} notes=${all} onClose=${() => setClosedDrafts((old) => old + 1)} />
         <${MutedNotice} hidden=${all.length - notes.length} onShow=${() => setShowsMuted(true)} />
         ${notes.length === 0 && MAY_BE_SEARCH.test(link) && html`<${Matches} text=${link} />`}
-        ${(canPost || drafts.has(newNoteDraftId(link))) && html`<h2>Add a note</h2><${NewNoteForm} link=${link} title=${title === null ? suggestedTitle : undefined} channel=${notes[0]?.channel} />`}
+        ${(canPost || drafts.has(newNoteDraftId(link))) && html`<h2>Add a note</h2><${NewNoteForm} link=${link} title=${title === null ? suggestedTitle : undefined} channel=${(notes.find(({ author }) => author === me) ?? notes[0])?.channel} />`}
         ${!canPost && html`<p class="quiet">You do not have write access to any channel.</p>`}`;
 }

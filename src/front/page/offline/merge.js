@@ -34,6 +34,7 @@ class Merge {
         /** @type {Change[]} */
         this.offers = [];
         this.deletions = new Map(sync.deletions.map((deletion) => [keyOf(deletion), deletion]));
+        this.hidden = new Set(sync.hidden);
     }
 
     /** @param {Annotation} note */
@@ -119,6 +120,10 @@ class Merge {
         if (behind) this.offerDeletions(name);
         for (const note of find(unchanged)) this.changed.set(keyOf(note), { ...note, pass: state.pass });
         for (const note of annotations) if (!lagging || !this.isOutdated(note)) this.receive(note, state);
+        for (const id of [...deleted, ...annotations.map((note) => note.id)])
+            this.hidden.delete(keyOf({ id, channel: name }));
+        for (const id of hidden)
+            if (this.sync.authors.includes(id.split("-")[0])) this.hidden.add(keyOf({ id, channel: name }));
         for (const note of find(deleted)) this.rememberDeletion(note);
         for (const note of find([...deleted, ...hidden])) this.changed.set(keyOf(note), null);
         if (state.isInPass && !more && !lagging) this.endPass(name, state);
@@ -129,6 +134,7 @@ class Merge {
         this.sync.channels.delete(channel);
         for (const [key, note] of this.notes) if (note.channel === channel) this.changed.set(key, null);
         for (const [key, deletion] of this.deletions) if (deletion.channel === channel) this.deletions.delete(key);
+        for (const key of this.hidden) if (key.startsWith(`${channel} `)) this.hidden.delete(key);
     }
 }
 
@@ -153,6 +159,7 @@ export function merge({ sync: old, notes }, changes, user) {
     for (const channel of changes.channels) merged.applyChannel(channel);
     Object.assign(sync.names, changes.names, author && { [author]: author_name });
     sync.deletions = [...merged.deletions.values()].slice(-DELETIONS_MAX);
+    sync.hidden = [...merged.hidden];
     if (!changes.more) sync.updated = Date.now();
     return { base: old.revision, sync, notes: merged.changed, offers: merged.offers };
 }

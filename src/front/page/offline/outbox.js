@@ -3,7 +3,7 @@
 // The outbox holds at most one change for each note, after any offer of it (merge.js). The page chooses the id of a new
 // note, and a change lists the contents that it may replace. Sending a change again after a lost response therefore has
 // no second effect, and a change never overwrites an edit that its author has not seen.
-import { ApiError } from "../base/api.js";
+import { ApiError } from "../base/errors.js";
 import { useEffect } from "../base/library.js";
 import { useEvent } from "../base/live.js";
 import { call } from "./call.js";
@@ -17,6 +17,7 @@ const SAFE_RETRY_MS = 24 * 3600 * 1000;
 const BATCH_SIZE = 50;
 const RETRY_MS = 5000;
 const TIMEOUT_MS = 30000;
+const FORBIDDEN = 403;
 const NOT_FOUND = 404;
 const GONE = 410;
 const PRECONDITION_FAILED = 412;
@@ -42,7 +43,7 @@ class LagError extends Error {
     }
 }
 
-class ConflictError extends Error {
+export class ConflictError extends Error {
     /** @param {Annotation | null} current */
     constructor(current) {
         super(`This note was ${current ? "changed" : "deleted"} on another device.`);
@@ -129,6 +130,8 @@ async function write(change) {
     if (await isNodeBehind(change, current)) throw new LagError();
     // The check may have found that the note was lost, and it must be given back first.
     if (waitingChanges().some((each) => each.offer && keyOf(each) === keyOf(change))) throw new LagError();
+    if (!current && stored.sync.hidden?.includes(keyOf(change)))
+        throw new ApiError(FORBIDDEN, "A moderator has hidden this note. It can be changed when it is shown again.");
     if (isSameContent(current, content)) return;
     if (!replaces.some((each) => isSameContent(current, each))) throw new ConflictError(current);
     if (!current) return create(change);
@@ -236,15 +239,16 @@ async function flush() {
 /**
  * Changes a note's content from `before` to `content`. Null stands for a note that does not exist. Resolves when the
  * change is on the device, or, if the page does not work offline, when the node has accepted it.
- * @param {Pick<Annotation, "id" | "channel" | "link" | "replies_to">} note
+ * @param {Pick<Annotation, "id" | "channel" | "link" | "replies_to"> & {undelete?: boolean}} note
  * @param {NoteContent | null} before
  * @param {NoteContent | null} content
  */
-export async function saveChange({ id, channel, link, replies_to }, before, content) {
+export async function saveChange({ id, channel, link, replies_to, undelete }, before, content) {
     const modified = new Date().toISOString();
     /** @type {Change} */
     const change = { id, channel, link, replies_to, modified, content, replaces: [], revision: randomHex() };
     change.replaces.push(contentOf(before));
+    if (undelete) change.undelete = true;
     if (!worksOffline()) return deliver(change).then(refresh);
     await update("outbox", (changes) => {
         const earlier = changes.find((each) => !each.offer && keyOf(each) === keyOf(change));
@@ -254,7 +258,7 @@ export async function saveChange({ id, channel, link, replies_to }, before, cont
         // The node may or may not have received the earlier change.
         const [original, ...later] = [...earlier.replaces, earlier.content];
         change.replaces = [original, ...later.slice(-REPLACED_CONTENTS_MAX)];
-        change.firstSent = earlier.firstSent;
+        if (earlier.link.original === link.original) change.firstSent = earlier.firstSent;
         return changes.map((each) => (each === earlier ? change : each));
     });
     flush();

@@ -88,7 +88,7 @@ export async function reread() {
 }
 
 /**
- * Converts the record in which release 0.2.0 kept the session and all notes. The format of its outbox is still valid.
+ * Converts a database that keeps the session and all notes in one record, "copy". Its outbox needs no conversion.
  * @param {IDBObjectStore} store
  */
 async function upgrade(store) {

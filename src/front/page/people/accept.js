@@ -1,10 +1,11 @@
 // The page that an invitation link opens. The link stays in the address bar until the invitation has been accepted.
-import { request } from "../base/api.js";
+import { getJson, request } from "../base/api.js";
 import { CopyField, Form, fieldOf, Pending } from "../base/components.js";
 import { Expiry } from "../base/format.js";
 import { html, useEffect, useState } from "../base/library.js";
 import { restartEvents } from "../base/live.js";
 import { hrefOf } from "../base/route.js";
+import { describeLoss } from "../links/lost.js";
 import { ROLES } from "./roles.js";
 
 const NOT_FOUND = 404;
@@ -19,6 +20,17 @@ function useInvitation(secret) {
     };
     useEffect(load, [secret]);
     return { ...state, load };
+}
+
+/**
+ * An invitation does not lift a ban, so the signed-in person would use it up in vain.
+ * @param {string[]} channels
+ */
+async function refuseIfBanned(channels) {
+    /** @type {ChannelList} */
+    const { lost = [] } = await getJson("/v1/channels");
+    const bans = lost.filter(({ name, reason }) => reason === "banned" && channels.includes(name));
+    if (bans.length > 0 && bans.length === channels.length) throw new Error(bans.map(describeLoss).join(" "));
 }
 
 /** @param {{token: string, next: string}} props */
@@ -46,6 +58,7 @@ export function Accept({ session, onSignedIn }) {
     if (token) return html`<${Welcome} token=${token} next=${next} />`;
     /** @param {FormData} data */
     const submit = async (data) => {
+        if (session.person) await refuseIfBanned(invitation.channels);
         const json = { secret, name: fieldOf(data, "name").trim() || undefined };
         /** @type {{token?: string}} */
         const accepted = await (await request("POST", "/v1/invitation/accept", { json })).json();
