@@ -10,6 +10,8 @@
 #include "snapshot_source.h"
 
 enum { KEYSPACE = 7, ELEMENT_BYTES = 250, ELEMENTS = 10000, BATCH = 100 };
+// This many elements need more pages than one range of host/snapshot_fetch.c has.
+enum { LARGE_TREE_ELEMENTS = 2 * ELEMENTS };
 
 static struct memory_disk disk;
 static struct store store;
@@ -201,8 +203,8 @@ static struct tally read_uncached(void)
 
 SNAPSHOT_TEST(test_snapshot_collections__the_pages_of_a_large_tree_are_fetched_in_groups)
 {
-    push(slice_of_text("queue"), 0, ELEMENTS, 0);
-    assert_int_equal(read_uncached().elements, ELEMENTS);
+    push(slice_of_text("queue"), 0, LARGE_TREE_ELEMENTS, 0);
+    assert_int_equal(read_uncached().elements, LARGE_TREE_ELEMENTS);
     assert_in_range(cold_counts.round_trips, 1, ELEMENTS / 100);
 }
 
@@ -219,14 +221,14 @@ SNAPSHOT_TEST(test_snapshot_collections__a_chunk_soon_stops_fetching_pages_that_
 {
     enum { FETCHES_FOR_KEY = 3, FETCHES_PER_CHUNK = 4 };
     struct tally tally = {0};
-    push(slice_of_text("queue"), 0, ELEMENTS, 0);
+    push(slice_of_text("queue"), 0, LARGE_TREE_ELEMENTS, 0);
     begin_snapshot(SIZE_MAX);
     cold_store_attach(&store);
     while (read_page(&tally)) {
         (void)cold_store_finish_fetches(on_fetched, NULL);
         cold_store_evict_all();
     }
-    assert_int_equal(tally.elements, ELEMENTS);
+    assert_int_equal(tally.elements, LARGE_TREE_ELEMENTS);
     assert_in_range(cold_counts.round_trips, 1, FETCHES_FOR_KEY + FETCHES_PER_CHUNK * tally.chunks);
 }
 
