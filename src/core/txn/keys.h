@@ -41,8 +41,6 @@ bool key_stat(struct txn *txn, struct slice text, struct key *key);
 bool key_open_target(struct txn *txn, struct slice text, struct key *key);
 // Like key_open, but treats a paged string like key_stat. See key_part.h.
 bool key_open_lazily(struct txn *txn, struct slice text, struct key *key);
-// Combines key_open_transient and key_open_lazily.
-bool key_open_transient_lazily(struct txn *txn, struct slice text, struct key *key);
 // Like key_open_lazily, for the store key `name`. The user's key is copied to `text`.
 bool key_open_stored(struct txn *txn, struct slice name, struct buf *text, struct key *out);
 // Reads the whole value of a key that was opened without it.

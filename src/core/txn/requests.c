@@ -33,7 +33,7 @@ static struct reply read_key(struct txn *txn, const struct request *request)
 struct reply requests_read_transient(struct txn *txn, const struct request *request)
 {
     struct key key;
-    bool exists = key_open_transient_lazily(txn, request->key, &key);
+    bool exists = key_open_transient(txn, request->key, &key);
     // A record that the transaction has copied, such as the head of a paged string, ends with it.
     if (exists && key.type == VALUE_STRING && txn->cached_bytes > 0) {
         txn_fail(txn, ERR_BUSY);
