@@ -32,8 +32,17 @@ static uint64_t little_endian(struct slice bytes)
 
 void rdb_reader_init(struct rdb_reader *reader, struct input input, uint64_t now_ms)
 {
-    *reader = (struct rdb_reader){
-        .input = input, .now_ms = now_ms, .expansion_left = UINT64_MAX, .updates_checksum = true};
+    *reader = (struct rdb_reader){.input = input, .now_ms = now_ms, .expansion_left = UINT64_MAX};
+}
+
+uint64_t rdb_reader_checksum(struct rdb_reader *reader)
+{
+    size_t length = reader->unsummed_bytes;
+    if (length > 0)
+        reader->checksum = rdb_checksum_add(reader->checksum,
+                                            slice_of(reader->input.window.bytes - length, length));
+    reader->unsummed_bytes = 0;
+    return reader->checksum;
 }
 
 void rdb_fail(struct rdb_reader *reader, enum err error)
@@ -49,19 +58,24 @@ bool rdb_require(struct rdb_reader *reader, bool condition)
     return reader->error == ERR_OK;
 }
 
+// The input discards the bytes that have been read, so they enter the checksum first.
+static bool refill(struct rdb_reader *reader, size_t length)
+{
+    (void)rdb_reader_checksum(reader);
+    reader->is_truncated = input_peek(&reader->input, length).length < length;
+    return rdb_require(reader, !reader->is_truncated);
+}
+
 struct slice rdb_read_bytes(struct rdb_reader *reader, size_t length)
 {
     if (reader->error != ERR_OK)
         return slice_of(NULL, 0);
-    struct slice bytes = input_peek(&reader->input, length);
-    reader->is_truncated = bytes.length < length;
-    if (!rdb_require(reader, !reader->is_truncated))
+    if (reader->input.window.length < length && !refill(reader, length))
         return slice_of(NULL, 0);
-    bytes.length = length;
+    struct slice bytes = slice_of(reader->input.window.bytes, length);
     input_skip(&reader->input, length);
     reader->offset += length;
-    if (reader->updates_checksum)
-        reader->checksum = rdb_checksum_add(reader->checksum, bytes);
+    reader->unsummed_bytes += length;
     return bytes;
 }
 
@@ -108,7 +122,9 @@ static bool expand(struct cursor in, uint64_t length, struct buf *out)
         if (copy == NULL)
             return false;
         const uint8_t *original = copy - distance;
-        for (size_t i = 0; i < count; i++) // not memcpy, because the two ranges may overlap
+        if (distance >= count)
+            memcpy(copy, original, count);
+        for (size_t i = 0; distance < count && i < count; i++) // the copy repeats its own start
             copy[i] = original[i];
     }
     return cursor_finish(&in) == ERR_OK && out->length == length && !out->overflown;
@@ -233,7 +249,6 @@ bool rdb_payload_open(struct rdb_reader *reader, struct slice payload, uint64_t 
     uint64_t checksum = little_endian(slice_of(payload.bytes + checked.length, CHECKSUM_BYTES));
     input_init_slice(&input, body);
     rdb_reader_init(reader, input, now_ms);
-    reader->updates_checksum = false;
     reader->version = little_endian(slice_of(payload.bytes + body.length, VERSION_BYTES));
     // Redis writes a checksum of 0 when checksums are disabled.
     return reader->version <= RDB_VERSION_VALKEY_9 &&

@@ -73,15 +73,19 @@ struct rdb_reader {
     uint64_t now_ms;         // hash fields that have expired by this time are left out
     uint64_t expansion_left; // how many more bytes decompression may produce
     uint64_t offset;         // the number of bytes read
-    uint64_t checksum;       // CRC-64 of the bytes read so far
+    uint64_t checksum;       // of all bytes read, except for the last `unsummed_bytes`
+    size_t unsummed_bytes;   // these precede the window of `input`
     enum err error;          // ERR_INVALID for malformed or truncated input
     bool is_truncated;
-    bool updates_checksum; // false for a DUMP payload, which is verified before it is read
 };
 
 // Initializes a reader that takes ownership of `input`. When it is done, the caller must call
 // input_release on `reader->input`.
 void rdb_reader_init(struct rdb_reader *reader, struct input input, uint64_t now_ms);
+
+// Returns the checksum of the bytes read so far. The caller must not have used `reader->input`
+// itself since the last read.
+uint64_t rdb_reader_checksum(struct rdb_reader *reader);
 
 // Records an error, unless there is one already.
 void rdb_fail(struct rdb_reader *reader, enum err error);

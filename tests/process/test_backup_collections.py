@@ -11,7 +11,7 @@ import cluster
 import ports
 import test_redis
 
-LARGE = 9000  # more than two chunks
+LARGE = 9000  # more than two chunks, and for the sorted set more than two requests
 LONG_KEY = b"k" * 5000
 LONGEST_KEYS = [b"k" * 65536, b"k" + b"\xff" * 65535]
 FIXTURE = os.path.join(cluster.ROOT, "tests", "formats", "backup-2.backup")
@@ -21,7 +21,7 @@ def fill(client: redis.Redis, size: int) -> None:
     client.rpush("list", *range(size), b"x" * 300)
     client.sadd("set", *range(size), b"x" * 300)
     client.hset("hash", mapping={"z": 1, "a": b"x" * 300, "": ""})
-    client.zadd("zset", {f"member-{number}": number % 7 / 2 for number in range(size)})
+    client.zadd("zset", {f"member-{number}" + "x" * (number // 100): number % 7 / 2 for number in range(size)})
     client.expireat("zset", 4_000_000_000)
     client.rpush(LONG_KEY, "long")
     client.mset({b"": "empty", LONG_KEY + b"2": "string"})

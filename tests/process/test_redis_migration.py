@@ -146,6 +146,14 @@ class MigrationTest(test_redis.RedisTest):
         self.assertEqual(contents(self.target), contents(self.source))
         self.assertEqual(contents(target), contents(source))
 
+    def test_collections_of_several_requests_are_imported(self) -> None:
+        names = [b"%060d" % number for number in range(12_000)]
+        self.source.rpush("list", *names)
+        self.source.hset("hash", mapping=dict.fromkeys(names, "value"))
+        self.source.zadd("zset", {name: int(name) % 7 for name in names})
+        self.assertEqual(self.cluster.succeed("--json", "import", self.save()).json()["keys"], 3)
+        self.assertTrue(contents(self.target) == contents(self.source))
+
     def test_a_long_bitmap_is_imported_and_restored(self) -> None:
         self.source.setrange("bitmap", 511_990, b"across two pieces")
         self.source.setbit("bitmap", 70_000_000, 1)

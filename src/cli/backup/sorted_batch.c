@@ -1,10 +1,13 @@
 #include "cli/backup/sorted_batch.h"
 
 #include "base/check.h"
+#include "base/prefetch.h"
 
 #include <stdlib.h>
 
 enum { SORTED_BYTES = 32 << 20, SORTED_VALUE_BYTES_MAX = 4 << 10 };
+// In sorted order, each entry is a cache miss.
+enum { PREFETCH_DISTANCE = 8, PREFETCH_BYTES = 256 };
 
 struct place {
     uint32_t rank; // by database and slot
@@ -35,6 +38,8 @@ static bool pass_on(struct sorted_batch *sorted)
     for (size_t i = 0; i < count && is_accepted; i++) {
         struct cursor in = cursor_of(buf_slice(&sorted->entries));
         struct snapshot_entry entry;
+        if (i + PREFETCH_DISTANCE < count)
+            prefetch(sorted->entries.bytes + places[i + PREFETCH_DISTANCE].offset, PREFETCH_BYTES);
         (void)cursor_bytes(&in, places[i].offset);
         CHECK(snapshot_entry_next(&in, &entry));
         is_accepted = batch_add(sorted->batch, entry.keyspace, &entry);

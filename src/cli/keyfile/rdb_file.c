@@ -152,7 +152,7 @@ static void skip_lengths(struct rdb_reader *rdb, unsigned count)
 static void read_end(struct rdb_parser *parser)
 {
     struct rdb_reader *rdb = &parser->rdb;
-    uint64_t expected = rdb->checksum;
+    uint64_t expected = rdb_reader_checksum(rdb);
     uint64_t stored =
         rdb->version >= FIRST_VERSION_WITH_CHECKSUM ? rdb_read_little_endian(rdb, 8) : 0;
     // Redis writes a checksum of 0 when checksums are disabled.

@@ -6,6 +6,9 @@
 #include <time.h>
 
 enum { ENTRIES_MAX = 512, FULL_BYTES = 1 << 18 };
+// Beyond this many items, a collection has so many pages that each item of a merged chunk could
+// change another one. That transaction would delay other clients.
+enum { MERGED_POSITION_MAX = 1 << 17 };
 
 #define BATCH_BYTES_MAX (FULL_BYTES + VALUE_BYTES_MAX + SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX)
 // A value larger than this is sent in a request of its own.
@@ -28,11 +31,13 @@ static bool submit(struct batch *batch)
     return !has_entries || worker_pool_submit(batch->pool, &job);
 }
 
-// Adds the items of a long string's chunk to the pending chunk before it, if both are small. A
-// sparse bitmap has up to a thousand such chunks, and each would need a round trip of its own.
+// Adds the items of a chunk to the pending chunk before it, if both are small. A sparse bitmap has
+// up to a thousand such chunks, and each would need a round trip of its own. In a collection that
+// is ordered by hash, each would rewrite most of the pages that exist so far.
 static bool merge_chunk(struct batch *batch, const struct snapshot_entry *entry)
 {
-    if (entry->type != VALUE_LONG_STRING || batch->count == 0 ||
+    uint64_t position = snapshot_entry_chunk(entry).position;
+    if (position == 0 || position > MERGED_POSITION_MAX || batch->count == 0 ||
         batch->entries.length + entry->value.length >= FULL_BYTES)
         return false;
     struct cursor in = cursor_of(buf_slice(&batch->entries));
