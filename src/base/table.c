@@ -1,6 +1,7 @@
 #include "base/table.h"
 
 #include "base/check.h"
+#include "base/prefetch.h"
 
 #include <stdlib.h>
 
@@ -31,6 +32,16 @@ struct table_node *table_find(const struct table *table, uint64_t hash, table_ma
     while (node != NULL && (node->hash != hash || !match(node, wanted)))
         node = node->next;
     return node;
+}
+
+void table_prefetch(const struct table *table, const uint64_t *hashes, size_t count)
+{
+    if (table->count == 0)
+        return;
+    for (size_t i = 0; i < count; i++)
+        prefetch_line((const void *)bucket_of(table, hashes[i]));
+    for (size_t i = 0; i < count; i++)
+        prefetch_line(*bucket_of(table, hashes[i]));
 }
 
 static void rehash(struct table *table, size_t bucket_count)

@@ -32,6 +32,16 @@ void table_release(struct table *table);
 struct table_node *table_find(const struct table *table, uint64_t hash, table_match *match,
                               const void *wanted);
 
+// Returns whether the table is too large for the CPU cache, so that table_prefetch helps.
+static inline bool table_is_large(const struct table *table)
+{
+    enum { CACHED_BUCKETS_MAX = 2048 };
+    return table->bucket_count > CACHED_BUCKETS_MAX;
+}
+
+// Loads the buckets of these hashes and their first nodes, so that the cache misses overlap.
+void table_prefetch(const struct table *table, const uint64_t *hashes, size_t count);
+
 // `node` must be in no table.
 void table_add(struct table *table, struct table_node *node, uint64_t hash);
 

@@ -107,7 +107,7 @@ void call_prefetch_keys(struct call *call, size_t i, size_t step)
         if (key_is_valid(call_argument(call, i)))
             keys[count++] = call_argument(call, i);
     if (count > 1 && call->txn->error == ERR_OK)
-        setting->ops->expect(setting->source, keys, count);
+        txn_expect_keys(call->txn, keys, count);
 }
 
 bool call_open_parts(struct call *call, size_t i, struct key *key)

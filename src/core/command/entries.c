@@ -19,7 +19,7 @@ static void write_entry(struct txn *txn, const struct snapshot_entry *entry)
 
 // Lets the cache misses for the next keys overlap, and returns where those keys end. Consecutive
 // keys of one slot are stored close together, so the first of them stands for all.
-static const uint8_t *prefetch(const struct txn *txn, struct cursor in)
+static const uint8_t *expect_next_keys(struct txn *txn, struct cursor in)
 {
     struct slice keys[TXN_EXPECTED_MAX];
     struct snapshot_entry entry;
@@ -30,8 +30,8 @@ static const uint8_t *prefetch(const struct txn *txn, struct cursor in)
             keys[count++] = entry.key;
         previous = slot;
     }
-    if (count > 0 && txn->setting.ops->expect != NULL)
-        txn->setting.ops->expect(txn->setting.source, keys, count);
+    if (count > 0)
+        txn_expect_keys(txn, keys, count);
     return in.next;
 }
 
@@ -41,7 +41,7 @@ void entries_write(struct txn *txn, struct slice entries, bool allows_libraries)
     for (const uint8_t *prefetched = in.next; cursor_left(&in) > 0 && txn_work(txn);) {
         struct snapshot_entry entry;
         if (in.next >= prefetched)
-            prefetched = prefetch(txn, in);
+            prefetched = expect_next_keys(txn, in);
         if (!snapshot_entry_next(&in, &entry) || !snapshot_entry_is_known(&entry) ||
             entry.expiry_ms > REQUEST_EXPIRY_MS_MAX ||
             (entry.type == SNAPSHOT_LIBRARY && !allows_libraries))

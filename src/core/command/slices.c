@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 
 #include <stdlib.h>
 
@@ -69,8 +70,7 @@ static void grow_buckets(struct slices *slices)
 void slices_prefetch(const struct slices *slices, struct slice item)
 {
     if (slices->bucket_count > CACHED_BUCKETS_MAX)
-        __builtin_prefetch(
-            &slices->buckets[hash_of_item(slices, item) & (slices->bucket_count - 1)]);
+        prefetch_line(&slices->buckets[hash_of_item(slices, item) & (slices->bucket_count - 1)]);
 }
 
 bool slices_contain(const struct slices *slices, struct slice item)

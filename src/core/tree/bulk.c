@@ -1,6 +1,7 @@
 #include "core/tree/bulk.h"
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "core/tree/balance.h"
 #include "core/tree/search.h"
 #include "model/chunk.h"
@@ -120,7 +121,7 @@ static void prefetch_keys(const struct run *run)
     if (run->order == NULL || run->done % PREFETCHED_KEYS != 0)
         return;
     for (size_t i = run->done; i < run->done + PREFETCHED_KEYS && i < run->bulk->count; i++)
-        __builtin_prefetch(key_at(run->bulk, run->order[i - run->ordered_from].index).bytes);
+        prefetch_line(key_at(run->bulk, run->order[i - run->ordered_from].index).bytes);
 }
 
 // The caller releases `out`.

@@ -105,6 +105,24 @@ static bool collect_subtrees(struct txn *txn, const struct garbage *garbage)
     return remains;
 }
 
+static void remove_listed(struct txn *txn, const struct extent *extent, uint16_t slot,
+                          const struct extent_batch *batch)
+{
+    struct store_key pages[TXN_EXPECTED_MAX];
+    struct slice names[TXN_EXPECTED_MAX];
+    for (unsigned listed = 0; listed < batch->count;) {
+        size_t count = 0;
+        for (; count < TXN_EXPECTED_MAX && listed < batch->count; count++) {
+            extent_page_name_in(&pages[count], txn->setting.keyspace, extent, slot,
+                                batch->numbers[listed++]);
+            names[count] = store_key_slice(&pages[count]);
+        }
+        txn_expect_records(txn, names, count);
+        for (size_t i = 0; i < count; i++)
+            txn_remove(txn, names[i], slice_of(NULL, 0));
+    }
+}
+
 // Deletes the next pages of a deleted collection, and returns whether any remain. If the pages were
 // being moved to another slot, those in the old slot are deleted first.
 static bool collect_extent(struct txn *txn, struct slice name, const struct garbage *garbage)
@@ -112,14 +130,10 @@ static bool collect_extent(struct txn *txn, struct slice name, const struct garb
     struct extent extent = garbage->extent;
     struct cursor in = cursor_of(garbage->numbers);
     struct extent_batch batch;
-    struct store_key page;
     bool is_old = extent_is_relocating(&extent);
     uint16_t slot = is_old ? extent.old_slot : extent.slot;
     extent_list(txn, &extent, slot, is_old ? extent.old_first : cursor_u64_be(&in), &batch);
-    for (unsigned i = 0; i < batch.count; i++) {
-        extent_page_name_in(&page, txn->setting.keyspace, &extent, slot, batch.numbers[i]);
-        txn_remove(txn, store_key_slice(&page), slice_of(NULL, 0));
-    }
+    remove_listed(txn, &extent, slot, &batch);
     if (!is_old && !batch.has_more) {
         txn_remove(txn, name, slice_of(NULL, 0));
         return false;

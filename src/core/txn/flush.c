@@ -38,14 +38,24 @@ static void write_record(struct txn *txn, struct stamp stamp, struct slice next)
     buf_release(&value);
 }
 
+static void discard_key_or_pop(struct txn *txn, struct slice name)
+{
+    if (store_key_kind(name) == RECORD_KEY)
+        key_discard(txn, name, KEY_EVENT_FLUSHED);
+    else if (pending_pop_is_name(name))
+        txn_remove(txn, name, slice_of(NULL, 0));
+}
+
 static void discard_keys(struct txn *txn, struct slice names)
 {
+    struct slice group[TXN_EXPECTED_MAX];
     for (struct cursor in = cursor_of(names); cursor_left(&in) > 0;) {
-        struct slice name = cursor_counted(&in);
-        if (store_key_kind(name) == RECORD_KEY)
-            key_discard(txn, name, KEY_EVENT_FLUSHED);
-        else if (pending_pop_is_name(name))
-            txn_remove(txn, name, slice_of(NULL, 0));
+        size_t count = 0;
+        while (count < TXN_EXPECTED_MAX && cursor_left(&in) > 0)
+            group[count++] = cursor_counted(&in);
+        txn_expect_records(txn, group, count);
+        for (size_t i = 0; i < count; i++)
+            discard_key_or_pop(txn, group[i]);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/limit.h"
+#include "base/prefetch.h"
 #include <stdlib.h>
 
 enum {
@@ -102,8 +103,11 @@ static void set_bits(struct slot_filter *slot, uint64_t hash)
 void absent_filter_prefetch(const struct absent_filter *filter, struct slice key)
 {
     const struct slot_filter *slot = find(filter, key);
-    if (slot != NULL)
-        __builtin_prefetch(slot);
+    if (slot == NULL)
+        return;
+    // The struct may span two cache lines.
+    prefetch_line(slot);
+    prefetch_line(&slot->inline_words[INLINE_WORDS - 1]);
 }
 
 bool absent_filter_lacks(const struct absent_filter *filter, struct slice key, uint64_t hash)

@@ -1,6 +1,7 @@
 #include "store/memtable/hot_hash.h"
 
 #include "adapter/os/huge_pages.h"
+#include "base/prefetch.h"
 
 enum { CAPACITY_FIRST = 64 };
 
@@ -18,7 +19,7 @@ void hot_hash_release(struct hot_hash *index)
 void hot_hash_prefetch(const struct hot_hash *index, uint64_t hash)
 {
     if (index->count > 0)
-        __builtin_prefetch(&index->buckets[hash & (index->capacity - 1)]);
+        prefetch_line(&index->buckets[hash & (index->capacity - 1)]);
 }
 
 struct hot_entry *hot_hash_guess(const struct hot_hash *index, uint64_t hash)

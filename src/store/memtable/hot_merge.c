@@ -31,6 +31,7 @@ static bool visit_next(struct merge *merge)
 {
     int order = order_of(merge);
     const struct hot_entry *entry = hot_cursor_entry(order <= 0 ? &merge->newer : &merge->older);
+    hot_cursor_prefetch(order <= 0 ? &merge->newer : &merge->older);
     if (order <= 0)
         hot_cursor_next(&merge->newer);
     if (order >= 0)

@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 
+#include <endian.h>
+
 // A memtable shard is split at FAR_MORE times the target shard size, and merged below 1/FAR_LESS of
 // it. The initial single shard is split at 1/FIRST_SHARE of the target size. FAR_MORE is well above
 // 2, because under random writes a shard normally has twice the average size just before it is
@@ -29,6 +31,15 @@ static bool starts_after(const struct hot_shard *shard, enum store_table table, 
 {
     if (shard->first_table != table)
         return shard->first_table > table;
+    // The first eight bytes usually decide, which saves a call of memcmp.
+    uint64_t first_word = 0;
+    uint64_t key_word = 0;
+    if (shard->first_length >= sizeof first_word && key.length >= sizeof key_word) {
+        memcpy(&first_word, shard->first_key, sizeof first_word);
+        memcpy(&key_word, key.bytes, sizeof key_word);
+    }
+    if (first_word != key_word)
+        return be64toh(first_word) > be64toh(key_word);
     return slice_compare(slice_of(shard->first_key, shard->first_length), key) > 0;
 }
 

@@ -148,8 +148,8 @@ bool hot_table_fetch(const struct hot_table *hot, enum store_table table, uint64
     if (entry == NULL)
         return false;
     if (step == 1) {
-        __builtin_prefetch(entry);
-        __builtin_prefetch((const uint8_t *)(entry + 1) + KEY_USUAL);
+        prefetch_line(entry);
+        prefetch_line((const uint8_t *)(entry + 1) + KEY_USUAL);
         return true;
     }
     size_t length = entry->value_length < VALUE_USUAL ? entry->value_length : VALUE_USUAL;

@@ -145,7 +145,7 @@ static void forget_slots(struct cleanup *cleanup, struct effects *effects)
     for (unsigned slot = 0; slot_set_find(&cleanup->swept.slots, &slot); slot++) {
         if (local_holds(cleanup->local, keyspace, slot))
             continue;
-        prefix_forget(effects, keyspace, (uint16_t)slot);
+        prefix_forget(cleanup->storage, effects, keyspace, (uint16_t)slot);
         slot_set_put(&damaged, slot, digests != NULL && digests->sums[slot] != 0);
     }
     if (!slot_set_is_empty(&damaged))

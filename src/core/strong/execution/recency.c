@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 
 #include <stdlib.h>
 
@@ -107,7 +108,7 @@ uint64_t recency_last_use(const struct recency *recency, uint64_t hash)
 
 void recency_prefetch(const struct recency *recency, uint64_t hash)
 {
-    __builtin_prefetch(bucket_of(recency, hash));
+    prefetch_line(bucket_of(recency, hash));
 }
 
 // The probability falls as the frequency rises, which makes the counter logarithmic.

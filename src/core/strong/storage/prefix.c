@@ -99,9 +99,11 @@ void prefix_on_swept(const struct storage *storage, struct effects *effects, uin
         prefix_raise_swept(storage->data, effects, keyspace, slot, greatest);
 }
 
-void prefix_forget(struct effects *effects, uint32_t keyspace, uint16_t slot)
+void prefix_forget(struct storage *storage, struct effects *effects, uint32_t keyspace,
+                   uint16_t slot)
 {
     struct name name = swept_name(keyspace, slot);
+    slot_set_remove(&storage->swept_slots, slot);
     effects_remove(effects, EFFECT_DATA, STORE_META, slice_of_name(&name));
 }
 

@@ -18,7 +18,8 @@ void prefix_raise_swept(const struct store *data, struct effects *effects, uint3
 void prefix_on_swept(const struct storage *storage, struct effects *effects, uint32_t keyspace,
                      uint16_t slot, struct stamp greatest);
 // Everything was swept from a slot.
-void prefix_forget(struct effects *effects, uint32_t keyspace, uint16_t slot);
+void prefix_forget(struct storage *storage, struct effects *effects, uint32_t keyspace,
+                   uint16_t slot);
 
 // A keyspace that this node has been listed for, and that was deleted since; false: there is none.
 // As the store shows it.

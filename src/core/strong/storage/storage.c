@@ -62,27 +62,35 @@ void storage_release(struct storage *storage)
 }
 
 // The cache of collections needs two steps, because only its index tells where a head is.
+void storage_expect_records(const struct storage *storage, const struct slice *names, size_t count)
+{
+    uint64_t hashes[STORE_EXPECTED_MAX];
+    const struct store *store = storage->data;
+    if (store->ops->expect == NULL || count == 1) // a single miss has nothing to overlap with
+        return;
+    CHECK(count <= STORE_EXPECTED_MAX);
+    size_t cached_count = storage->cache.bytes > 0 ? count : 0;
+    for (size_t i = 0; i < cached_count; i++) {
+        hashes[i] = hash64(names[i], 0);
+        cache_index_prefetch(&storage->cache.index, hashes[i]);
+    }
+    store->ops->expect(store->self, STORE_RECORDS, names, count);
+    // The lookup is made only for its side effect, which loads the record into the CPU cache.
+    for (size_t i = 0; i < cached_count; i++)
+        (void)cache_index_find(&storage->cache.index, hashes[i]);
+}
+
 void storage_expect_keys(const struct storage *storage, uint32_t keyspace, const struct slice *keys,
                          size_t count)
 {
     struct store_key names[STORE_EXPECTED_MAX];
     struct slice slices[STORE_EXPECTED_MAX];
-    uint64_t hashes[STORE_EXPECTED_MAX];
-    const struct store *store = storage->data;
-    if (store->ops->expect == NULL || count == 1) // a single miss has nothing to overlap with
+    if (count <= 1)
         return;
     CHECK(count <= STORE_EXPECTED_MAX);
     for (size_t i = 0; i < count; i++) {
         store_key_make(&names[i], keyspace, slot_of_key(keys[i]), keys[i]);
         slices[i] = store_key_slice(&names[i]);
     }
-    size_t cached_count = storage->cache.bytes > 0 ? count : 0;
-    for (size_t i = 0; i < cached_count; i++) {
-        hashes[i] = hash64(slices[i], 0);
-        cache_index_prefetch(&storage->cache.index, hashes[i]);
-    }
-    store->ops->expect(store->self, STORE_RECORDS, slices, count);
-    // The lookup is made only for its side effect, which loads the record into the CPU cache.
-    for (size_t i = 0; i < cached_count; i++)
-        (void)cache_index_find(&storage->cache.index, hashes[i]);
+    storage_expect_records(storage, slices, count);
 }

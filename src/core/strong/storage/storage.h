@@ -68,8 +68,8 @@ struct storage {
 
     struct prefix_mark marks[KEYSPACES_MAX]; // as they were last written (prefix.h)
     unsigned mark_count;
-    uint16_t swept_slot; // the last delete that was noted for rule 28
-    struct stamp swept_stamp;
+    struct stamp swept_stamp;      // the version of the last delete that was noted for rule 28
+    struct slot_set swept_slots;   // the slots for which that version was noted
     struct prefix_job *prefix_job; // the unfinished answer to a PREFIX_WANT, or NULL
     struct lag_note lag_note;
 };
@@ -95,5 +95,7 @@ static inline uint64_t storage_headroom(const struct storage *storage)
 // overlap.
 void storage_expect_keys(const struct storage *storage, uint32_t keyspace, const struct slice *keys,
                          size_t count);
+// Like storage_expect_keys, for store keys.
+void storage_expect_records(const struct storage *storage, const struct slice *names, size_t count);
 
 #endif
