@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs the benchmarks of docs/reference/performance.md, and prints the results as Markdown tables.
 
-usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growth zones pauses]
+usage: bench/report.py [--only compare drain bytes nodes shards sizes rate growth zones pauses survey]
                        [--rounds 5] [--seconds 3] [--cases WORD ...]
                        [--records 1000 10000 ...] [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE ...]
                        [--bench build/release]
@@ -30,12 +30,14 @@ import typing
 import chart
 import compare
 import pauses
+import run_survey
 import scale
 import servers
 import shard_scaling
 import zones
+from survey import runner, tables
 
-PARTS = ("compare", "drain", "bytes", "nodes", "shards", "sizes", "rate", "growth", "zones", "pauses")
+PARTS = ("compare", "drain", "bytes", "nodes", "shards", "sizes", "rate", "growth", "zones", "pauses", "survey")
 RECORDS = (1000, 10000, 100000, 1000000)
 BULLMQ_PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tools/npm/node_modules/bullmq")
 
@@ -56,7 +58,8 @@ def missing_programs(arguments: argparse.Namespace) -> list[str]:
     sides = [side for case in chosen_cases(arguments) for side in case.sides]
     runs_bullmq = "drain" in arguments.only or any(side.load.startswith(servers.BULLMQ) for side in sides)
     runs_zones = "zones" in arguments.only
-    wanted = {servers.redis_program(): bool(sides) or runs_bullmq or runs_zones or "bytes" in arguments.only,
+    runs_redis = bool(sides) or runs_bullmq or runs_zones or "bytes" in arguments.only or "survey" in arguments.only
+    wanted = {servers.redis_program(): runs_redis,
               os.environ.get("ETCD", "etcd"): (runs_zones or "pauses" in arguments.only
                                                or any(side.servers == "etcd" for side in sides)),
               "node": runs_bullmq}
@@ -165,6 +168,10 @@ def measure(arguments: argparse.Namespace, report: Report) -> None:
         report.add("zones", zones.table(os.path.abspath(arguments.bench)))
     if "pauses" in arguments.only:
         report.add("pauses", pauses.table(os.path.abspath(arguments.bench), arguments.rounds))
+    if "survey" in arguments.only:
+        results = run_survey.measure(arguments.bench, runner.Inputs(), [""])
+        report.add("survey", tables.summary(results))
+        run_survey.require_success(results)
 
 
 def main() -> None:

@@ -209,12 +209,16 @@ class Bench:
                        {"http": [node["http_port"] for node in running],
                         "redis": [node["redis_port"] for node in running]}, token, directory)
 
-    def start_redis(self, how: str) -> Servers:
-        ports = free_ports(GROUP)
-        # One binary acts according to the name that it is run as.
+    def redis_server(self) -> str:
+        """Returns a link to the Redis server, because one binary acts according to the name that it is run as."""
         program = os.path.join(self.directory, "redis-server")
         if not os.path.exists(program):
             os.symlink(os.path.abspath(shutil.which(redis_program()) or redis_program()), program)
+        return program
+
+    def start_redis(self, how: str) -> Servers:
+        ports = free_ports(GROUP)
+        program = self.redis_server()
         pids = []
         for number, port in enumerate(ports):
             command = [program, "--port", str(port), "--bind", "127.0.0.1", "--save", "",

@@ -11,7 +11,7 @@ TOKEN = "bench-token-0123456789"
 
 
 def encode(words: typing.Sequence[object]) -> bytes:
-    texts = [str(word).encode() for word in words]
+    texts = [word if isinstance(word, bytes) else str(word).encode() for word in words]
     return b"*%d\r\n" % len(texts) + b"".join(b"$%d\r\n%s\r\n" % (len(text), text) for text in texts)
 
 
