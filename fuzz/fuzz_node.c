@@ -4,6 +4,7 @@
 // and answers what decodes, answers no request twice, and has answered each once time has passed.
 #include "base/check.h"
 #include "core/node/node.h"
+#include "core/strong/cleanup/migration.h"
 #include "model/store_key.h"
 #include "peer_speech.h"
 #include "store_memory.h"
@@ -236,6 +237,8 @@ static void make_member(struct world *world, unsigned self)
     put_record(world, "b", 2, true);
     put_record(world, "c", 3, false);
     put_record(world, "e", 4, true);
+    carry(world);
+    CHECK(migration_run(&world->ports[EFFECT_DATA], &world->effects) == ERR_OK);
     carry(world);
     cluster_map_release(&map);
 }
