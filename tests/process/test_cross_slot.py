@@ -19,7 +19,8 @@ class CrossSlot(cluster.ClusterTest):
                                              password=self.nodes.token, socket_timeout=cluster.ANSWER_SECONDS))
 
     def counted(self, keyspace: str = "default") -> object:
-        return self.expect(self.nodes.client(1).ask("GET", f"/v1/cluster/cross-slot?keyspace={keyspace}"), 200).json()["commands"]
+        answer = self.nodes.client(1).ask("GET", f"/v1/cluster/cross-slot?keyspace={keyspace}")
+        return self.expect(answer, 200).json()["commands"]
 
     def test_commands_that_keep_working_need_no_confirmation(self) -> None:
         self.start(1)
@@ -61,6 +62,7 @@ class CrossSlot(cluster.ClusterTest):
     def test_the_strategy_route_and_command_proceed_and_report_the_count(self) -> None:
         self.start(1)
         self.connect(1).mset({"a": 1, "b": 2})
-        answer = self.expect(self.nodes.client(1).post("/set_replication_strategy", {"strategy": "consistent"}), 200).json()
+        answer = self.expect(self.nodes.client(1).post("/set_replication_strategy", {"strategy": "consistent"}),
+                             200).json()
         self.assertEqual(answer["cross_slot"], {"calls": 1, "commands": {"mset": 1}, "missing": []})
         self.assertRegex(self.nodes.succeed("strategy", "consistent").output, "CROSSSLOT; the last day had 1\n")

@@ -103,7 +103,8 @@ class DatabasesTest(cluster.ClusterTest):
                          {"keyspace_of_db0": "default", "keyspace_of_db1": "db1", "keyspace_of_db40": "db40"})
         self.assertEqual(list(first.info("keyspace")), ["db1", "db40"])
         self.assertNotIn("keyspace_of_db0", first.info())
-        self.assertRegex(nodes.succeed("keyspaces").output, r"DATABASE .* PRIMARY(.*\n)+db40 +40 +strong +full +1 +1 +1 ")
+        self.assertRegex(nodes.succeed("keyspaces").output,
+                         r"DATABASE .* PRIMARY(.*\n)+db40 +40 +strong +full +1 +1 +1 ")
 
     def test_a_named_keyspace_takes_a_low_number_only_on_request(self) -> None:
         nodes = self.new_cluster(1, "--redis-port", ports.redis_block())

@@ -13,7 +13,8 @@ import ports
 import redis_servers
 
 USERS = {"all": "~* &* +@all", "reader": "~* +@read +@connection", "safe": "~* &* +@all -@dangerous +info",
-         "Shop@eu": "~shop:* &orders &news.* +@all -@admin -keys -flushall -flushdb", "logs": "%R~shop:* +@all -@dangerous",
+         "Shop@eu": "~shop:* &orders &news.* +@all -@admin -keys -flushall -flushdb",
+         "logs": "%R~shop:* +@all -@dangerous",
          "relay": "&* +@all -@dangerous", "hashes": "~* +@hash +@scripting -hdel +client|id"}
 PROBES = ("PING", "SELECT 0", "GET shop:a", "GET other", "SET shop:a 1", "SET other 1", "HSET shop:h a 1",
           "HDEL shop:h a", "KEYS *", "INFO server", "CLIENT ID", "CLIENT SETNAME a", "PUBLISH orders 1",
@@ -74,9 +75,11 @@ class ImportUsers(cluster.ClusterTest):
     def test_a_rule_that_no_token_can_express_stops_the_import(self) -> None:
         self.start_source(plain="~* +@all", two="~app:a* ~app:b* +@all", globs="~* &a?b +@all", **{"a/b": "~* +@all"})
         self.set_user("former", "off >secret ~a ~b +@all")
-        expected = [("user", "a/b (an unsupported name)"), ("user_rule", "globs &a?b"), ("user_keys", "two ~app:a* ~app:b*")]
+        expected = [("user", "a/b (an unsupported name)"), ("user_rule", "globs &a?b"),
+                    ("user_keys", "two ~app:a* ~app:b*")]
         self.assertEqual(self.warnings(4, self.url), expected)
-        self.assertIn("[user_keys]", self.nodes.command("import", self.url, "--follow", "--ignore", "user,user_rule").errors)
+        self.assertIn("[user_keys]",
+                      self.nodes.command("import", self.url, "--follow", "--ignore", "user,user_rule").errors)
         self.assertEqual((self.tokens(), self.nodes.client(1).get("key").status), ([], 404))
         self.assertEqual(self.warnings(0, self.url, "--ignore", "user,user_rule,user_keys"), expected)
         self.assertEqual(self.tokens(), ["globs", "plain", "two"])

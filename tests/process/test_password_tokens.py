@@ -75,7 +75,8 @@ class PasswordTokens(cluster.ClusterTest):
             self.assertRaisesRegex(redis.ResponseError, "no permissions", client.eval, script, 0)
         self.assertIsNone(client.eval("return redis.acl_check_cmd('del', 'a')", 0))
         self.assertEqual(client.get("a"), "1")
-        self.expect_error(self.nodes.client(1).post("/v1/tokens", {"name": "a", "role": "read", "commands": "+get"}), 400)
+        self.expect_error(self.nodes.client(1).post("/v1/tokens", {"name": "a", "role": "read", "commands": "+get"}),
+                          400)
 
     def test_only_the_listed_channels_are_allowed(self) -> None:
         self.create("app", prefix="app:", scripts=True, only_pubsub=True, pubsub="news")

@@ -19,7 +19,8 @@ class TaskPages(test_redis_follow.SourceTest):
 
     def check_applications(self, port: int) -> None:
         for name in USERS:
-            with redis.Redis(port=port, username=name, password=f"{name}-password", single_connection_client=True) as client:
+            with redis.Redis(port=port, username=name, password=f"{name}-password",
+                             single_connection_client=True) as client:
                 for number in range(3, 40):
                     client.select(number)
                     self.assertEqual(client.get("shop:database"), b"%d" % number)
