@@ -77,7 +77,7 @@ async function story(admin, ada, bob) {
 
     await bob.getByLabel("Your note").fill("An unsent draft.");
     await admin.getByRole("link", { name: "People" }).click();
-    await confirm(admin, "Revoke Bob", "Revoke", /permanently lose access/);
+    await confirm(admin, "Revoke Bob", "Revoke", /will lose access on all devices/);
     await admin.getByText("revoked", { exact: true }).waitFor();
     await awaitDecisions(ada);
     await openThread(admin, LINK);

@@ -178,7 +178,7 @@ static void add_placement_consequences(json_t *list, const struct plan *plan)
                                          "scripts will fail unless their keys share a hash tag."));
     if (tolerance.wanted > 1 && tolerance.needed >= tolerance.wanted)
         members_append(list, json_string("While a node is down, its keys will accept no writes "
-                                         "until they have been copied to another node."));
+                                         "until it returns or another node has copied them."));
     else if (tolerance.wanted == 2)
         members_append(list, json_string("While a node is down, a single copy may acknowledge a "
                                          "write, which is lost if that disk fails."));

@@ -120,6 +120,11 @@ export function ChangeDialog({ change: requested, target, onChanged, onClose }) 
         }
         return onChanged();
     };
+    // After a conflict, the editor behind the dialog is out of date.
+    const close = () => {
+        if (conflict) onChanged();
+        onClose();
+    };
     return html`<${Confirm} title=${change.title} verb=${conflict ? change.overrule : change.verb} danger=${change.danger}
-        ...${{ draftId, action, onClose }} draftBase=${base}>${change.fields(draftId)}${conflict}<//>`;
+        ...${{ draftId, action }} onClose=${close} draftBase=${base}>${change.fields(draftId)}${conflict}<//>`;
 }

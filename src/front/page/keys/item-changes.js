@@ -61,7 +61,7 @@ export const addition = ({ noun, inputs, add, isAbsent }, opened) => ({
  */
 function sideOf({ noun, locate }, { name, value, ttlMs, isMissing }) {
     if (isMissing) return { note: `The ${noun} was removed.` };
-    if (locate) return { value, note: `The list has changed. This is now at index ${name}.` };
+    if (locate) return { value, note: `The list has changed. Index ${name} now holds this value.` };
     return { value, note: ttlMs === undefined ? undefined : describeTtl(null, Math.ceil(ttlMs / 1000)) };
 }
 

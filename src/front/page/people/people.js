@@ -141,7 +141,7 @@ export function People({ route: [selected] }) {
     const sorted = [...(items ?? [])].sort((a, b) => a.name.localeCompare(b.name));
     const guests = sorted.map((person, at) => {
         const hasNamesake = [sorted[at - 1], sorted[at + 1]].some((other) => other?.name === person.name);
-        return html`<${Guest} key=${person.id} ...${{ person, channels, hasNamesake }} onChanged=${reload} />`;
+        return html`<${Guest} key=${`${person.id} ${person.revoked}`} ...${{ person, channels, hasNamesake }} onChanged=${reload} />`;
     });
     return html`<h1>People</h1>
         <p>A guest can use only the channels that you choose, and has no access to the rest of the cluster.</p>
