@@ -1,13 +1,13 @@
 // Drives Debian's Chromium with Playwright. The browser can reach only the nodes under test.
 //
 // A Python test starts the nodes and then runs these scripts. BRUSIO_PAGES lists the nodes' addresses, with the roaming
-// peers last, and BRUSIO_TOKEN holds the root token. BRUSIO_FIREFOX can name a Firefox to drive instead of Chromium.
+// peers last, and BRUSIO_TOKEN holds the root token.
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { after } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 
-const { chromium, firefox } = createRequire(new URL("../../tools/npm/", import.meta.url))("playwright-core");
+const { chromium } = createRequire(new URL("../../tools/npm/", import.meta.url))("playwright-core");
 
 export const nodes = process.env.BRUSIO_PAGES.split(" ");
 export const token = process.env.BRUSIO_TOKEN;
@@ -44,10 +44,7 @@ async function describe(page, requests) {
 }
 
 // Starting Chromium is slow, so the tests of one script share it. Each page has its own cookies, storage and workers.
-const { BRUSIO_FIREFOX: firefoxPath } = process.env;
-const browser = await (firefoxPath
-    ? firefox.launch({ channel: "moz-firefox", executablePath: firefoxPath })
-    : chromium.launch(LAUNCH));
+const browser = await chromium.launch(LAUNCH);
 after(() => browser.close());
 
 /** Opens `address`, calls `use` and closes `context`. Fails if the page throws or sends a request to another host. */

@@ -13,8 +13,12 @@ export function decodeSegment(segment) {
     }
 }
 
+// A sign-in URL's fragment is not a route. session.js removes it without an event.
 function currentRoute() {
-    return location.hash.replace(/^#\/?/, "").split("/").map(decodeSegment);
+    return location.hash
+        .replace(/^#(token=.*|\/)?/, "")
+        .split("/")
+        .map(decodeSegment);
 }
 
 /** @param {string[]} route */
