@@ -8,6 +8,9 @@
 enum { WHOLE_PAGES_MAX = 4 };
 // Up to this many pages, copying a string whose bytes stay the same costs little more than a write.
 enum { COPIED_PAGES_MAX = 16 };
+// Every memory account lets a transaction write one record of the greatest size. With their names,
+// more pages could exceed that.
+enum { CONVERTED_PAGES_MAX = 2000 };
 // A read announces this many pages at a time, so that a miss fetches them together.
 enum { EXPECTED_PAGES_MAX = 256 };
 
@@ -28,12 +31,11 @@ bool paged_string_is_wanted(const struct txn *txn, size_t length)
     return length > WHOLE_PAGES_MAX * new_page_bytes(txn);
 }
 
-// Every memory account lets a transaction write one record of the greatest size. The pages of such
-// a string, with their names, would exceed that.
+// With the tiny pages of tests, no length meets both conditions.
 bool paged_string_is_worth_converting(const struct txn *txn, size_t length)
 {
-    return length > COPIED_PAGES_MAX * new_page_bytes(txn) &&
-           length <= VALUE_BYTES_MAX - VALUE_BYTES_MAX / 16;
+    return length > COPIED_PAGES_MAX * (size_t)LIMIT(STRING_PAGE_BYTES, PAGED_STRING_PAGE_BYTES) &&
+           length <= CONVERTED_PAGES_MAX * new_page_bytes(txn);
 }
 
 bool paged_string_is_sparse(const struct txn *txn, struct slice bytes)
