@@ -117,6 +117,17 @@ class RedisUpgrade(cluster.ClusterTest):
         one.pipeline().delete("paged").setrange("built", 100000, "end").rename("built", "paged").execute()
         self.assertEqual(other.get("paged"), bytes(100000) + b"end")
 
+    def check_edits_and_long_lists(self, one: redis.Redis, other: redis.Redis) -> None:
+        """A newer primary sends these edits as deltas, and stores the list in larger leaves."""
+        value = os.urandom(10000)
+        elements = [b"%050d" % number for number in range(ELEMENTS)]
+        one.pipeline().set("edited", value).delete("long list").rpush("long list", *elements).execute()
+        for _ in range(ROUNDS):
+            one.append("edited", b"x")
+            value += b"x"
+            self.assertTrue(other.get("edited") == value)
+        self.assertTrue(other.lrange("long list", 0, -1) == elements)
+
     def check_mixed_cluster(self, new_node: int, old_node: int) -> None:
         new, old = self.connect(new_node), self.connect(old_node)
         self.assertTrue(new.flushdb())
@@ -127,6 +138,7 @@ class RedisUpgrade(cluster.ClusterTest):
         for one, other, other_node in ((new, old, old_node), (old, new, new_node)):
             self.check_collections_and_scripts(one, other)
             self.check_functions_and_paged_strings(one, other)
+            self.check_edits_and_long_lists(one, other)
             self.check_messages(one, other)
             reply = self.block(other_node, "jobs")
             one.rpush("jobs", "job")
