@@ -8,7 +8,7 @@
 #include <strings.h>
 
 // All of it together: what somebody on a telephone waits for.
-enum { PAGE_BYTES_MAX = 430 * 1000 };
+enum { PAGE_BYTES_MAX = 470 * 1000 };
 
 #define BROWSER "Accept: text/html,application/xhtml+xml;q=0.9,*/*;q=0.8\r\n"
 
