@@ -78,6 +78,13 @@ class PasswordTokens(cluster.ClusterTest):
         self.expect_error(self.nodes.client(1).post("/v1/tokens", {"name": "a", "role": "read", "commands": "+get"}),
                           400)
 
+    def test_a_pattern_outside_the_prefix_matches_no_key(self) -> None:
+        self.create("shop", prefix="shop:")
+        self.connect(None, self.nodes.token).mset({"shop:1": 1, "other:1": 1})
+        client = self.connect("shop", "pw")
+        self.assertEqual((client.keys("other:*"), client.scan(0, "other:1", 1000)[1]), ([], []))
+        self.assertEqual(client.keys("s*"), ["shop:1"])
+
     def test_only_the_listed_channels_are_allowed(self) -> None:
         self.create("app", prefix="app:", scripts=True, only_pubsub=True, pubsub="news")
         self.create("admin", role="admin", only_pubsub=True)

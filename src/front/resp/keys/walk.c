@@ -187,6 +187,9 @@ static void ask_page(struct client *client)
                               .list.only_type = walk->only_type,
                               .list.is_one_step = walk->is_scan,
                               .list.limit = walk->limit};
+    // A pattern outside the token's key prefix is no error in Redis, but matches none of its keys.
+    if (!slice_begins(request.list.prefix, permit_prefix(&client->access.permit)))
+        request.list.prefix = permit_prefix(&client->access.permit);
     if (request.list.prefix.length > KEY_BYTES_MAX)
         request.list.prefix.length = KEY_BYTES_MAX;
     if (client_keyspace(client, &request.keyspace))
