@@ -256,6 +256,10 @@ static enum err write_server(struct export_job *job)
     enum err error = redis_link_open(&job->link);
     if (error == ERR_OK && options_have(&job->session->options, OPTION_REPLACE))
         error = empty_server(job);
+    if (error != ERR_OK) {
+        const struct errmsg reason = *job->detail;
+        return errmsg_set(job->detail, error, "%.440s\nNo keys were exported.", reason.text);
+    }
     for (unsigned number = 0; number < RDB_DATABASES_MAX && error == ERR_OK; number++)
         if (job->databases.keyspaces[number] != NULL)
             error = write_database(job, number);
