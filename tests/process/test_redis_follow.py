@@ -51,7 +51,8 @@ class SourceTest(test_redis.RedisTest):
     def warnings(self, *options: str, status: int = 0) -> list[tuple[str, str]]:
         ran = self.cluster.command("import", self.url, "--json", *options)
         self.assertEqual(ran.status, status, ran)
-        return sorted((each["code"], "".join(each.get(noun, "") for noun in ("key", "keyspace", "library", "command")))
+        nouns = ("key", "keyspace", "library", "command")
+        return sorted((each["code"], next((each[noun] for noun in nouns if noun in each), ""))
                       for each in ran.json()["warnings"])
 
 
@@ -86,6 +87,13 @@ class Snapshots(SourceTest):
         different = [("different", key) for key in ("hash", "large", "stream", "visitors", "zset")]
         self.assertEqual(self.warnings("--compare", status=4),
                          [*different, ("extra", "new"), ("missing", "compressed")])
+
+    def test_a_difference_names_its_keyspace(self) -> None:
+        for client in self.clients(4):
+            client.set("same", 1)
+        self.clients(4)[0].set("job", 1)
+        ran = self.cluster.command("import", self.url, "--compare")
+        self.assertIn("key \"job\" in keyspace 'db4': missing from Brusio", ran.errors)
 
     def test_each_kind_of_difference_is_found_on_either_side(self) -> None:
         stream = "XADD @ 1-1 a 1;XGROUP CREATE @ g 0;XGROUP CREATE @ h $;XREADGROUP GROUP g c STREAMS @ >"
@@ -254,6 +262,13 @@ class Following(SourceTest):
         self.assertEqual(self.target.lrange("lock", 0, -1), self.source.lrange("lock", 0, -1))
         cluster.wait_for("the overdue key is deleted", lambda: self.target.keys() == [b"lock"])
         self.assertEqual(self.source.info()["sync_full"], 1)
+
+    def test_keys_that_expire_during_the_switch_are_no_differences(self) -> None:
+        self.source.execute_command("DEBUG", "SET-ACTIVE-EXPIRE", 0)
+        follower = self.follow()
+        self.source.eval("for i = 1, 5000 do redis.call('set', i, 1, 'px', 1) end", 0)
+        follower.finish()
+        self.assertEqual(self.warnings("--compare"), [])
 
     def test_it_starts_over_if_the_source_has_discarded_writes(self) -> None:
         self.source.config_set("repl-backlog-size", 16384)

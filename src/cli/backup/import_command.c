@@ -588,6 +588,8 @@ static void print_import_json(const struct import *import, const char *status, s
             members_put(item, "field", json_string(warning->field));
         if (warning->names_key)
             members_put(item, key_warning_noun(warning), json_string(warning->field));
+        if (warning->keyspace != NULL)
+            members_put(item, "keyspace", json_string(warning->keyspace));
         members_put_number(item, "count", warning->count);
         if (warning->first_line != 0)
             members_put_number(item, "first_line", warning->first_line);

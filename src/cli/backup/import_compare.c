@@ -124,9 +124,9 @@ static enum err check_key(struct import_compare *compare, struct slice key,
     enum err error = stored.is_omitted ? read_pages(compare, key, &stored, detail) : ERR_OK;
     bool has_expired = expected.expiry_ms != 0 && expected.expiry_ms / 1000 <= (uint64_t)time(NULL);
     if (!stored.exists && !has_expired)
-        key_report_key(compare->report, KEY_WARNING_MISSING, key);
+        key_report_key_in(compare->report, KEY_WARNING_MISSING, compare->keyspace, key);
     else if (stored.exists && !is_equal(compare, expected, stored))
-        key_report_key(compare->report, KEY_WARNING_DIFFERENT, key);
+        key_report_key_in(compare->report, KEY_WARNING_DIFFERENT, compare->keyspace, key);
     return error;
 }
 
@@ -198,7 +198,7 @@ static bool check_listed(void *context, struct slice key)
     size_t count = compare->hashes.length / sizeof hash;
     if (count == 0 ||
         bsearch(&hash, compare->hashes.bytes, count, sizeof hash, order_hashes) == NULL)
-        key_report_key(compare->report, KEY_WARNING_EXTRA, key);
+        key_report_key_in(compare->report, KEY_WARNING_EXTRA, compare->keyspace, key);
     return true;
 }
 
@@ -212,7 +212,7 @@ enum err import_compare_finish(struct import_compare *compare, const char *keysp
               order_hashes);
     if (error != ERR_OK)
         return error;
-    error = key_pages_walk(compare->client, keyspace, NULL, check_listed, compare, detail);
+    error = key_pages_walk_unexpired(compare->client, keyspace, check_listed, compare, detail);
     return error == ERR_NOT_FOUND ? ERR_OK : error; // a missing keyspace has no keys
 }
 

@@ -91,7 +91,7 @@ static enum err find_key(struct client *client, const char *keyspace, bool *foun
                          struct errmsg *detail)
 {
     *found = false;
-    enum err error = key_pages_walk(client, keyspace, NULL, note_database_key, found, detail);
+    enum err error = key_pages_walk_unexpired(client, keyspace, note_database_key, found, detail);
     return error == ERR_NOT_FOUND || error == ERR_FORBIDDEN ? ERR_OK : error;
 }
 

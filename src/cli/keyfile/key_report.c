@@ -45,15 +45,22 @@ static void add_named(struct key_report *report, struct key_warning warning, str
     report->warnings[report->count++] = warning;
 }
 
-void key_report_key(struct key_report *report, enum key_warning_kind kind, struct slice key)
+void key_report_key_in(struct key_report *report, enum key_warning_kind kind, const char *keyspace,
+                       struct slice key)
 {
     // Use a nonzero `field_hash`. The value 0 identifies the summary warning, which counts further
     // keys without naming them.
-    struct key_warning warning = {.kind = kind, .names_key = true, .field_hash = 1};
+    struct key_warning warning = {
+        .kind = kind, .names_key = true, .keyspace = keyspace, .field_hash = 1};
     if (report->field_count < KEY_REPORT_FIELDS_MAX)
         add_named(report, warning, key);
     else
         key_report_add(report, kind, 0, 1);
+}
+
+void key_report_key(struct key_report *report, enum key_warning_kind kind, struct slice key)
+{
+    key_report_key_in(report, kind, NULL, key);
 }
 
 void key_report_ignored(struct key_report *report, struct slice field, uint64_t line)
@@ -129,7 +136,9 @@ const char *key_warning_noun(const struct key_warning *warning)
 static void append_subject(struct buf *out, const struct key_report *report,
                            const struct key_warning *warning)
 {
-    if (warning->names_key)
+    if (warning->keyspace != NULL)
+        buf_append_format(out, "key \"%s\" in keyspace '%s': ", warning->field, warning->keyspace);
+    else if (warning->names_key)
         buf_append_format(out, "%s \"%s\": ", key_warning_noun(warning), warning->field);
     else if (warning->kind == KEY_WARNING_MISSING_SLOTS)
         buf_append_format(out, "%" PRIu64 " of the hash slots: ", warning->count);

@@ -128,7 +128,8 @@ struct key_warning {
     enum key_warning_kind kind;
     // The field's name as valid UTF-8, possibly truncated; "" for a warning about a whole row.
     char field[KEY_WARNING_FIELD_BYTES];
-    bool names_key; // `field` holds a key instead of a field's name
+    bool names_key;       // `field` holds a key instead of a field's name
+    const char *keyspace; // borrowed; the keyspace of that key, or NULL if it is not stated
     uint64_t field_hash;
     uint64_t count;
     uint64_t first_line; // 0 if unknown
@@ -151,6 +152,10 @@ void key_report_ignored(struct key_report *report, struct slice field, uint64_t 
 
 // Records a warning that names a key. Beyond KEY_REPORT_FIELDS_MAX keys, it is only counted.
 void key_report_key(struct key_report *report, enum key_warning_kind kind, struct slice key);
+
+// Like key_report_key, but also names the key's keyspace, which must outlive the report.
+void key_report_key_in(struct key_report *report, enum key_warning_kind kind, const char *keyspace,
+                       struct slice key);
 
 // Adds the warnings about a Redis snapshot that `from` has.
 void key_report_merge(struct key_report *report, const struct key_report *from);

@@ -11,4 +11,9 @@ typedef bool key_pages_visit(void *context, struct slice key);
 WARN_UNUSED enum err key_pages_walk(struct client *client, const char *keyspace, const char *prefix,
                                     key_pages_visit *visit, void *context, struct errmsg *detail);
 
+// Visits all keys, except those that have expired and that the node has yet to delete.
+WARN_UNUSED enum err key_pages_walk_unexpired(struct client *client, const char *keyspace,
+                                              key_pages_visit *visit, void *context,
+                                              struct errmsg *detail);
+
 #endif
