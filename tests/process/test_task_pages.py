@@ -31,7 +31,7 @@ class TaskPages(test_redis_follow.SourceTest):
         for number in range(3, 40):
             self.clients(number)[0].set("shop:database", number)
         self.source.execute_command("ACL SETUSER mover on >secret +psync +replconf "
-                                    "+info +select +@read +function|dump +acl|list ~*")
+                                    "+info +config|get +select +@read +function|dump +acl|list ~*")
         page = task_pages.Page(self, "docs/redis/migration.md", self.cluster,
                                self.url.replace("//", "//mover:secret@"))
         self.source.execute_command("CONFIG", "SET", "maxmemory", "200mb", "maxmemory-policy", "allkeys-lru")
