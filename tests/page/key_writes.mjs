@@ -84,8 +84,8 @@ test("setting a TTL keeps the value, and conflicts only with another TTL", () =>
         await save(page, { TTL: "1h" });
         assert.equal(await redis.get("counter"), "15");
         await save(page, { TTL: "2h" });
+        await page.getByLabel("TTL").fill("3h"); // An untouched form would follow the other client's change.
         await redis.persist("counter");
-        await page.getByLabel("TTL").fill("3h");
         await button(page, "Save").click();
         await versions(page).first().getByText("No TTL").waitFor();
         await versions(page).last().getByText("TTL 3h").waitFor();
