@@ -103,7 +103,7 @@ static bool may_be_unable_to_join(const struct sim_node *node)
 }
 
 // A removed node serves nothing. It may run for a session's timeout before it has handed over its
-// optimistic operations (rule R17), and the healing of the run waits for its exit.
+// optimistic operations (rule R17).
 static bool is_handing_over(const struct sim_node *node)
 {
     if (!node->leaves || node->host == NULL || host_map(node->host) == NULL)
@@ -158,6 +158,21 @@ bool end_checks_serves(struct workload_sim *workload, uint64_t us_max)
             if (!can_be_read(workload, key, &workload->cluster->nodes[i], end_us))
                 return false;
     return true;
+}
+
+const struct sim_node *end_checks_await_handovers(struct workload_sim *workload, uint64_t us_max)
+{
+    struct cluster_sim *cluster = workload->cluster;
+    uint64_t end_us = timeline_now_us(cluster->timeline) + us_max;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct sim_node *node = &cluster->nodes[i];
+        while (node->state == SIM_NODE_RUNS && is_handing_over(node)) {
+            if (timeline_now_us(cluster->timeline) >= end_us)
+                return node;
+            run_for(workload, LOOK_US);
+        }
+    }
+    return NULL;
 }
 
 struct local_read {

@@ -21,6 +21,9 @@ bool end_checks_lacks_replicas(const struct cluster_map *map);
 // Waits until every key can be read through every node that runs. False when that takes too long.
 bool end_checks_serves(struct workload_sim *workload, uint64_t us_max);
 
+// Waits until the removed nodes have exited. Returns one that takes too long, or NULL.
+const struct sim_node *end_checks_await_handovers(struct workload_sim *workload, uint64_t us_max);
+
 // What all stores have of optimistic keyspaces.
 size_t end_checks_optimistic_pairs(const struct cluster_sim *cluster);
 

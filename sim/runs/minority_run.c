@@ -228,6 +228,16 @@ static uint64_t bound_us(const struct minority_run *run, unsigned leases)
            ROUND_TRIPS_MAX * cluster->round_trip_us + FSYNCS_MAX * cluster->sync.us_max;
 }
 
+// The guarantees exclude nodes that drop large packets while fsyncs take hundreds of milliseconds.
+// Writes must still resume in that case, so it gets a multiple of the bound.
+static unsigned bound_factor(const struct cluster_sim *cluster, const struct lasting_fault *fault)
+{
+    enum { SLOW_FSYNC_US = 200 * 1000, EXCLUDED_FACTOR = 3 };
+    bool is_excluded =
+        fault->inject == drop_large_messages && cluster->sync.us_max >= SLOW_FSYNC_US;
+    return is_excluded ? EXCLUDED_FACTOR : 1;
+}
+
 // The bound ends when the shard commits again, but the script sees only its own writes, which queue
 // behind the workloads' requests. If the tail is smaller than one of those writes, each operation
 // in that queue can take a commit of its own. No real node has such a small memory account.
@@ -319,7 +329,7 @@ static void minority_play(void *state)
     minority_write_for(run, pause_us_max, MINORITY_STEP_US);
     workloads_schedule(script->workloads, OPERATIONS, (unsigned)(pause_us_max / 1000));
     begin_fault(run, fault);
-    minority_write_for(run, pause_us_max, pause_us_max / 2);
+    minority_write_for(run, pause_us_max * bound_factor(script->cluster, fault), pause_us_max / 2);
     snprintf(script->outcome, sizeof script->outcome, "with %s, writes paused for %" PRIu64 " ms",
              script->fault, run->longest_pause_us / 1000);
     cluster_sim_trace(script->cluster, "the minority is switched off");

@@ -46,6 +46,11 @@ class Seeds(Mixed):
     def test_a_damaged_slot_does_not_block_the_catch_up_of_other_keyspaces(self) -> None:
         self.assert_pass("293800586")
 
+    def test_writes_resume_beside_slow_disks_and_nodes_that_drop_large_packets(self) -> None:
+        self.run_all(seeds.FAST, 5060, 5060, "--with", "fsync-us=240000,minority=8", "--without", "idle-hours")
+        self.run_all(seeds.FAST, 730014, 730014, "--with", "fsync-us=450000,round-trip-us=290000,minority=8",
+                     "--without", "idle-hours")
+
     def test_a_removed_node_exits_although_the_end_of_its_session_is_lost(self) -> None:
         self.assert_pass("338415696")
 
