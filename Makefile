@@ -175,7 +175,7 @@ test-threads: ## run the Redis process tests with I/O threads under ThreadSaniti
 .PHONY: test-clients
 test-clients: programs ## run current Java, Go and Python client libraries through kills, pauses and restarts
 	@tools/install-deps test-clients
-	@PYTHON=$(PYTHON) tools/install-clients
+	@tools/install-clients
 	@build/clients/venv/bin/python tools/run-tests --clients --build build --jobs 1
 
 .PHONY: test-arm64

@@ -36,6 +36,6 @@ jobs:
       - if: github.event_name != 'pull_request'
         uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - if: github.event_name != 'pull_request'
         run: .ci/run

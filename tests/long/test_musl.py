@@ -15,7 +15,7 @@ MUSL = pathlib.Path(f"/usr/include/{platform.machine()}-linux-musl")
 
 def compile_with_musl(*arguments, text=""):
     """The headers of the libraries and the kernel are still found, behind those of musl."""
-    return subprocess.run(["gcc", "-fsyntax-only", "-std=c11", "-Werror", "-isystem", MUSL, *arguments],
+    return subprocess.run(["gcc", "-fsyntax-only", "-std=c2x", "-Werror", "-isystem", MUSL, *arguments],
                           input=text, capture_output=True, text=True, check=False)
 
 

@@ -79,7 +79,7 @@ COMMAND_TEST(test_hash_commands__an_endless_sample_is_refused)
 COMMAND_TEST(test_hash_commands__a_write_over_the_limit_changes_nothing)
 {
     enum { PAIRS = 5 };
-    static const char names[PAIRS] = "abcde";
+    static const char names[PAIRS + 1] = "abcde";
     char *large = calloc(1, VALUE_BYTES_MAX + 1);
     struct slice words[2 + 2 * PAIRS] = {slice_of_text("hset"), slice_of_text("h")};
     for (size_t i = 0; i < PAIRS; i++) {
