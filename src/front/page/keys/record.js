@@ -60,7 +60,7 @@ async function readOptimistic(path) {
     /** @type {VersionJson & {conflicts: (VersionJson & {version: string})[], conflicts_total: number}} */
     const json = await response.json();
     // The ETag stands for all versions, so the user must see them all before replacing them.
-    for (let page = json.conflicts; page.length > 0 && json.conflicts.length < json.conflicts_total; ) {
+    for (let page = json.conflicts; page.length > 0 && json.conflicts.length < json.conflicts_total;) {
         /** @type {typeof json} */
         const next = await getJson(`${path}?format=json&after=${page.at(-1)?.version}`);
         page = next.conflicts;
