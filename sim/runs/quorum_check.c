@@ -85,9 +85,12 @@ static bool must_progress(const struct quorum_check *check)
         if (member != NULL && is_damaged(&cluster->nodes[i]))
             healed &= ~node_bit(member->id);
     }
-    for (unsigned i = 0; i < keyspace->set_count; i++)
-        if (node_set_count(keyspace->sets[i].in_sync & healed) < keyspace->keyspace.min_in_sync)
+    for (unsigned i = 0; i < keyspace->set_count; i++) {
+        node_set in_sync = keyspace->sets[i].in_sync;
+        if (node_set_count(in_sync & healed) <
+            cluster_map_min_in_sync(&cluster->newest, &keyspace->keyspace, in_sync))
             return false;
+    }
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (is_healed(check, &cluster->nodes[i]) && awaits_replica(&cluster->nodes[i], healed))
             return false;
@@ -133,6 +136,8 @@ static void on_quorum_written(void *context, const struct reply *reply)
 {
     struct quorum_check *check = context;
     check->waiting--;
+    cluster_sim_trace(check->cluster, "a write through the quorum ends: %s",
+                      err_name(reply->error));
     if (reply->error != ERR_OK && reply->error != ERR_FULL) // the size limit may refuse it
         check->error = reply->error;
 }
