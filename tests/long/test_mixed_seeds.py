@@ -51,6 +51,10 @@ class Seeds(Mixed):
         self.run_all(seeds.FAST, 730014, 730014, "--with", "fsync-us=450000,round-trip-us=290000,minority=8",
                      "--without", "idle-hours")
 
+    def test_a_voter_that_no_quorum_hears_causes_no_series_of_maps(self) -> None:
+        self.run_all(seeds.FAST, 8301554, 8301554, "--with", "auto-minimum,redelivery,one-primary",
+                     "--without", "durability-interval,durability-quorum,mixed-durability")
+
     def test_a_removed_node_exits_although_the_end_of_its_session_is_lost(self) -> None:
         self.assert_pass("338415696")
 

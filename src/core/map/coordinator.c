@@ -554,8 +554,10 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
 static bool may_reach_quorum(const struct coordinator *coordinator,
                              const struct agreement *agreement, uint64_t now_us)
 {
-    node_set heard = ~agreement_silent(agreement, SILENCE_MISSING, now_us);
-    return cluster_map_is_quorum(&agreement->map, heard) || coordinator->wants.admit_count > 0 ||
+    node_set linked = ~agreement_silent(agreement, SILENCE_MISSING, now_us);
+    if (agreement_is_named(agreement))
+        linked &= ~health_unheard_by(&coordinator->health, agreement_self(agreement));
+    return cluster_map_is_quorum(&agreement->map, linked) || coordinator->wants.admit_count > 0 ||
            !RULE(HEAR_QUORUM);
 }
 
