@@ -12,7 +12,9 @@ struct derivation {
     enum store_table table; // that is being copied
     struct buf scratch;
     bool is_complete;
-    bool keeps_sets; // only the lists of versions are derived
+    bool keeps_sets;       // only the lists of versions are derived
+    struct buf space_ids;  // of the keyspaces that have a state record, 8 bytes each, in order
+    struct cursor pending; // those of them that have not been begun
 
     // The keyspace whose operations are being read.
     bool has_space;
@@ -88,6 +90,7 @@ static void finish_space(struct derivation *derivation)
 {
     if (!derivation->has_space)
         return;
+    derivation->has_space = false;
     derivation->state.damaged = true;
     space_state_encode(&derivation->scratch, &derivation->state);
     put_record(derivation, RECORD_STATE, 0);
@@ -96,6 +99,35 @@ static void finish_space(struct derivation *derivation)
     flush_set(derivation, RECORD_HORIZON, &derivation->horizon);
     flush_set(derivation, RECORD_STRAYS, &derivation->strays);
     baseline_assign(&derivation->chain, NULL);
+}
+
+// A keyspace whose operations have all been collected still needs its version vector and horizon,
+// or an outdated peer could bring deleted values back. Carries over the pending keyspaces up to
+// `last`, except that one itself.
+static void carry_empty_spaces(struct derivation *derivation, uint64_t last)
+{
+    while (cursor_left(&derivation->pending) > 0) {
+        struct cursor ahead = derivation->pending;
+        uint64_t space = cursor_u64_be(&ahead);
+        if (space > last)
+            return;
+        derivation->pending = ahead;
+        if (space != last) {
+            begin_space(derivation, space);
+            finish_space(derivation);
+        }
+    }
+}
+
+static void list_space(void *context, struct slice key, const struct slice *value)
+{
+    struct derivation *derivation = context;
+    enum record_kind kind;
+    uint64_t origin;
+    uint16_t slot;
+    (void)value;
+    if (space_key_read_record(key, &kind, &origin, &slot) && kind == RECORD_STATE)
+        buf_append(&derivation->space_ids, key.bytes, sizeof(uint64_t));
 }
 
 static bool add_to_sets(struct derivation *derivation, const struct stored *stored)
@@ -140,6 +172,7 @@ static void derive_from(void *context, struct slice key, const struct slice *val
         return;
     if (!derivation->keeps_sets && (!derivation->has_space || space != derivation->space)) {
         finish_space(derivation);
+        carry_empty_spaces(derivation, space);
         begin_space(derivation, space);
     }
     if (space_key_read_operation(key, &dot, &id_head) &&
@@ -179,8 +212,14 @@ bool carry_spaces(const struct rebuild_source *source, const struct rebuild_targ
         return scan_table(&derivation, STORE_VERSIONS, copy_pair) && is_readable;
     }
     buf_init(&derivation.scratch, STORE_VALUE_BYTES_MAX);
+    buf_init(&derivation.space_ids, SIZE_MAX);
+    if (!derivation.keeps_sets) // begin_space reads the records again, and notices any damage
+        (void)scan_table(&derivation, STORE_SPACES, list_space);
+    derivation.pending = cursor_of(buf_slice(&derivation.space_ids));
     is_readable &= scan_table(&derivation, STORE_OPERATIONS, derive_from);
     finish_space(&derivation);
+    carry_empty_spaces(&derivation, UINT64_MAX);
+    buf_release(&derivation.space_ids);
     buf_release(&derivation.scratch);
     return is_readable && derivation.is_complete;
 }
