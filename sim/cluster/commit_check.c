@@ -31,7 +31,7 @@ static bool is_drill_of_shards(const struct cluster_map *map, const struct keysp
     return keyspace->strategy == STRATEGY_CONSISTENT && cluster_map_in_state(map, NODE_FAILED) != 0;
 }
 
-// No failure may reduce a shard that has two copies outside the drill to a single one.
+// No failure may let a shard that has two copies outside the drill take writes on a single one.
 static void check_shrinks(struct cluster_sim *cluster, const struct cluster_map *next,
                           const struct map_keyspace *after)
 {
@@ -73,7 +73,8 @@ void commit_check_map(struct cluster_sim *cluster, const struct cluster_map *nex
         if (!promises_two_copies(next, keyspace))
             continue;
         if (is_drill_of_shards(next, keyspace)) {
-            check_shrinks(cluster, next, &next->keyspaces[i]);
+            if (keyspace->min_in_sync < 2)
+                check_shrinks(cluster, next, &next->keyspaces[i]);
             continue;
         }
         if (!needs_two_copies(cluster, keyspace->id) &&
