@@ -2,6 +2,7 @@
 
 #include "broken_rule.h"
 #include "core/txn/field_timer.h"
+#include "core/txn/flush.h"
 #include "damage_bench.h"
 #include "core/txn/idempotency.h"
 #include "testing.h"
@@ -154,6 +155,25 @@ TEST_WITH(test_lost_copies__a_damaged_key_is_in_doubt_during_a_flush, NULL, brok
     assert_false(a_delete_guesses_whether_the_key_exists());
     broken_rule_goes_wrong(RULE_SHOW_LOST, a_delete_guesses_whether_the_key_exists);
     broken_rule_goes_wrong(RULE_DOUBT_FLUSHED, a_delete_guesses_whether_the_key_exists);
+}
+
+TEST(test_lost_copies__flushed_keys_stay_hidden_while_the_flush_record_is_damaged)
+{
+    struct strong_bench *bench = flush_and_write_key();
+    struct store_key name;
+    flush_name(&name, BENCH_KEYSPACE);
+    damage_map(bench, node_bit(P), node_bit(P), 0, P);
+    memory_disk_find(&bench->nodes[P]->memory, STORE_RECORDS, store_key_slice(&name))->is_corrupt =
+        true;
+    damage_start_scrub(bench, P);
+    damage_settle(bench);
+    assert_int_equal(damage_of(bench, P)->stalled_slots, 1);
+    bench_restart(bench, P);
+    damage_map(bench, node_bit(P), node_bit(P), 0, P);
+    damage_settle(bench);
+    assert_int_equal(scenario_result(bench, bench_read(bench, P, OTHER)), ERR_NOT_FOUND);
+    assert_true(shard_reads(bench, P, KEY, "later"));
+    bench_free(bench);
 }
 
 // Only B and Q have the newest version of KEY, but they have missed a delete.

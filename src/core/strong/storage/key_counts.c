@@ -11,6 +11,9 @@ enum {
     NOTE_PREFIX_BYTES = sizeof NOTE_COUNTS - 1
 };
 
+// The flags in a note. Release 0.7.0 takes any of them for COUNTS_NEED_RECOUNT, which is harmless.
+enum { COUNTS_NEED_RECOUNT = 1, COUNTS_FLUSHING = 2 };
+
 struct slot_count {
     uint32_t keys;
     uint32_t expiring;
@@ -20,6 +23,7 @@ struct keyspace_counts {
     struct list link;
     uint32_t keyspace;
     struct stamp flushed; // version of the last FLUSHDB; older keys are not counted
+    bool is_flushing;     // that FLUSHDB still has its record, unless the record is damaged
     bool is_counting;
     struct record_scan scan;
     // A replica that is catching up receives records and FLUSHDB markers in any order, so it must
@@ -92,6 +96,7 @@ static void reset(struct keyspace_counts *counts, struct stamp flushed)
     memset(counts->slots, 0, sizeof counts->slots);
     counts->total = (struct key_count){0};
     counts->flushed = flushed;
+    counts->is_flushing = !stamp_is_zero(flushed);
     counts->is_changed = counts->needs_full_note = true;
 }
 
@@ -131,6 +136,7 @@ void key_counts_on_write(struct storage *storage, const struct txn_write *write)
         counts->needs_recount |= is_learner(storage, counts->keyspace);
         if (stamp_compare(flush_decode(record), counts->flushed) > 0)
             apply_flush(&storage->tail, counts, flush_decode(record));
+        counts->is_flushing = !record->dead;
         counts->is_changed = true;
     }
     bool changes_nothing = write->former.exists && !record->dead &&
@@ -203,6 +209,12 @@ struct stamp key_counts_flushed(const struct storage *storage, uint32_t keyspace
 {
     const struct keyspace_counts *counts = find_counts(storage, keyspace);
     return counts != NULL ? counts->flushed : (struct stamp){0};
+}
+
+struct stamp key_counts_unfinished_flush(const struct storage *storage, uint32_t keyspace)
+{
+    const struct keyspace_counts *counts = find_counts(storage, keyspace);
+    return counts != NULL && counts->is_flushing ? counts->flushed : (struct stamp){0};
 }
 
 static bool is_comparable(const struct keyspace_counts *counts, const struct tally *tally)
@@ -336,7 +348,8 @@ static void save(struct storage *storage, struct effects *effects, struct keyspa
         counts->needs_full_note || LIMIT_REACHED(COUNTER_NOTES, counts->note_count, NOTES_MAX);
     buf_clear(note);
     stamp_encode(note, counts->flushed);
-    buf_append_u8(note, counts->needs_recount);
+    buf_append_u8(note, (uint8_t)((counts->needs_recount ? COUNTS_NEED_RECOUNT : 0) |
+                                  (counts->is_flushing ? COUNTS_FLUSHING : 0)));
     buf_append_counted(note, counts->is_counting ? record_scan_position(&counts->scan)
                                                  : slice_of(NULL, 0));
     for (unsigned slot = 0; is_full && slot < SLOTS; slot++)
@@ -382,7 +395,9 @@ static bool load_count_note(void *context, struct slice name, struct slice value
     struct keyspace_counts *counts = find_counts(storage, keyspace);
     counts = counts != NULL ? counts : add(storage, keyspace);
     counts->flushed = stamp_decode(&in);
-    counts->needs_recount = cursor_u8(&in) != 0;
+    uint8_t flags = cursor_u8(&in);
+    counts->needs_recount = (flags & COUNTS_NEED_RECOUNT) != 0;
+    counts->is_flushing = (flags & COUNTS_FLUSHING) != 0;
     struct slice next = cursor_counted(&in);
     in.failed |= cursor_u8(&key) != counts->note_count++;
     record_scan_begin(&counts->scan, keyspace, RECORD_KEY);

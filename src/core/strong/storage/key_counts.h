@@ -26,6 +26,10 @@ void key_counts_tick(struct storage *storage, struct effects *effects);
 // Returns the version below which the keyspace's keys are not counted.
 struct stamp key_counts_flushed(const struct storage *storage, uint32_t keyspace);
 
+// Returns the version of the FLUSHDB whose keys are still being deleted, or zero. The result does
+// not depend on the flush's record, so it survives damage to that record.
+struct stamp key_counts_unfinished_flush(const struct storage *storage, uint32_t keyspace);
+
 // The keys that a slot has lost although they were written after an unfinished FLUSHDB.
 struct keys_after_flush {
     uint64_t flush; // the counter of its version, or 0 if there are no such keys
