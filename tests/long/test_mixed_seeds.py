@@ -55,6 +55,9 @@ class Seeds(Mixed):
         self.run_all(seeds.FAST, 8301554, 8301554, "--with", "auto-minimum,redelivery,one-primary",
                      "--without", "durability-interval,durability-quorum,mixed-durability")
 
+    def test_an_almost_full_replica_does_not_keep_a_full_one_in_sync(self) -> None:
+        self.assert_pass("8750533")
+
     def test_a_removed_node_exits_although_the_end_of_its_session_is_lost(self) -> None:
         self.assert_pass("338415696")
 

@@ -128,7 +128,9 @@ static void drop_full(const struct slots_step *step, uint32_t keyspace, node_set
     const struct space_shortages *shortages = &step->wants->shortages;
     node_set full = set->in_sync & live & shortages->full;
     node_set others = set->in_sync & live & ~full;
-    if (full == 0 || (full & step->spared) != 0 || (others & ~shortages->ample) != 0)
+    node_set ample = others & shortages->ample;
+    bool has_space = ample == others || 2 * node_set_count(ample) > node_set_count(full | others);
+    if (full == 0 || (full & step->spared) != 0 || !has_space)
         return;
     unsigned min_in_sync = cluster_map_min_in_sync(
         step->map, &cluster_map_keyspace(step->map, keyspace)->keyspace, set->in_sync);
