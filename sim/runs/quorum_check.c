@@ -6,10 +6,12 @@
 #include "sim/cluster/environment.h"
 #include "sim/cluster/lag_check.h"
 #include "sim/faults/fault_parts.h"
+#include "sim/runs/replica_checks.h"
 
 enum {
     QUORUM_STEP_US = 250 * 1000,
     STEPS_MAX = 240,
+    COPYING_STEPS_MAX = 4 * STEPS_MAX,
     QUIET_STEPS = 12,
     QUORUM_KEYS = 16,
     TTL_MS = 1000
@@ -166,8 +168,10 @@ static void await_progress(struct quorum_check *check)
     struct cluster_sim *cluster = check->cluster;
     uint64_t first_epoch = cluster->newest.epoch;
     unsigned quiet_steps = 0;
-    for (unsigned step = 0; step < STEPS_MAX && quiet_steps < QUIET_STEPS; step++) {
+    unsigned steps_max = STEPS_MAX;
+    for (unsigned step = 0; step < steps_max && quiet_steps < QUIET_STEPS; step++) {
         uint64_t epoch = cluster->newest.epoch;
+        uint64_t fetched_bytes = replica_checks_totals(cluster).fetched_bytes;
         if (cluster->violation != NULL || !must_progress(check))
             return;
         if (check->waiting == 0)
@@ -177,6 +181,10 @@ static void await_progress(struct quorum_check *check)
         quiet_steps += check->waiting == 0;
         if (check->error != ERR_OK || epoch != cluster->newest.epoch)
             quiet_steps = 0;
+        // A catch-up needs a map for each keyspace that it completes.
+        if (steps_max < COPYING_STEPS_MAX &&
+            replica_checks_totals(cluster).fetched_bytes > fetched_bytes)
+            steps_max++;
     }
     if (quiet_steps == QUIET_STEPS)
         coverage_met(&cluster->coverage, COVERAGE_QUORUM_SERVES);
