@@ -111,7 +111,7 @@ def encoded(key):
     return urllib.parse.quote(key, safe="")
 
 
-def read_headers(stream, _class=http.client.HTTPMessage):
+def read_headers(stream, _class=http.client.HTTPMessage, _max_headers=None):
     """What http.client has a parser for mail for, which takes a quarter of the time of a request."""
     headers = _class()
     while (line := stream.readline()) not in (b"\r\n", b"\n", b""):
