@@ -65,6 +65,15 @@ static bool has_two_live_copies(const struct cluster_map *map, const struct map_
     return true;
 }
 
+static bool has_shard_with_minimum_of_one(const struct cluster_map *map,
+                                          const struct map_keyspace *keyspace)
+{
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        if (cluster_map_min_in_sync(map, &keyspace->keyspace, keyspace->sets[i].in_sync) < 2)
+            return true;
+    return false;
+}
+
 void commit_check_map(struct cluster_sim *cluster, const struct cluster_map *next)
 {
     struct keyspace_ids bound = {0};
@@ -82,7 +91,7 @@ void commit_check_map(struct cluster_sim *cluster, const struct cluster_map *nex
             continue;
         bound.keyspaces[bound.count++] = keyspace->id;
         // The map itself is checked too, because most keyspaces get few writes or none.
-        if (keyspace->min_in_sync < 2)
+        if (has_shard_with_minimum_of_one(next, &next->keyspaces[i]))
             cluster_sim_violation(cluster, "the keyspace %s accepts writes on one copy",
                                   keyspace->name);
     }
