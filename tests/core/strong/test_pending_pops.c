@@ -1,6 +1,7 @@
 // When a pending pop returns (rule 97): not before its gateway could confirm it, and not while a
 // member may have a copy of a damaged part.
 
+#include "core/strong/cleanup/housekeeping.h"
 #include "core/txn/pending_pop.h"
 #include "damage_bench.h"
 #include "testing.h"
@@ -138,7 +139,7 @@ TEST(test_pending_pops__a_renewal_does_not_wait_for_unread_replies)
     }
 }
 
-static void corrupt_part(unsigned part)
+static struct store_key name_part(unsigned part)
 {
     uint8_t name[13] = {SYSTEM_PENDING_POP};
     struct store_key key;
@@ -147,6 +148,12 @@ static void corrupt_part(unsigned part)
     put_be(name + 11, 2, part);
     store_key_of(&key, BENCH_KEYSPACE, RECORD_SYSTEM, pops.ticket.slot,
                  slice_of(name, sizeof name));
+    return key;
+}
+
+static void corrupt_part(unsigned part)
+{
+    struct store_key key = name_part(part);
     memory_disk_find(&pops.bench->nodes[P]->memory, STORE_RECORDS, store_key_slice(&key))
         ->is_corrupt = true;
 }
@@ -171,4 +178,24 @@ TEST(test_pending_pops__all_parts_wait_for_the_copy_of_a_damaged_one)
         assert_int_equal(pops.intact_returns, 1);
         bench_free(pops.bench);
     }
+}
+
+// The search for copies can end while a repair is stalled, without having asked for its records.
+TEST(test_pending_pops__all_parts_wait_until_the_loss_of_one_is_accepted)
+{
+    static const uint8_t zeros[300 << 10];
+    begin();
+    pops.elements = slice_of(zeros, sizeof zeros);
+    assert_int_equal(scenario_result(pops.bench, pop()), ERR_OK);
+    damage_map(pops.bench, node_bit(P), ALL, 0, P);
+    corrupt_part(1);
+    damage_start_scrub(pops.bench, P);
+    damage_settle(pops.bench);
+    struct storage *storage = &pops.bench->nodes[P]->strong.storage;
+    assert_int_equal(storage->integrity.lost.count, 1);
+    assert_int_equal(storage->integrity.lost.records[0]->fingerprint, 0);
+    storage->integrity.lost.is_searched = true;
+    struct store_key intact = name_part(0);
+    assert_true(housekeeping_awaits_repair(storage, store_key_slice(&intact)));
+    bench_free(pops.bench);
 }
