@@ -55,6 +55,10 @@ class Seeds(Mixed):
         self.run_all(seeds.FAST, 8301554, 8301554, "--with", "auto-minimum,redelivery,one-primary",
                      "--without", "durability-interval,durability-quorum,mixed-durability")
 
+    def test_a_pop_does_not_return_while_its_pipeline_waits_for_another_shard(self) -> None:
+        self.run_all(seeds.FAST, 8801703, 8801703, "--with", "auto-minimum,redelivery,one-primary",
+                     "--without", "durability-interval,durability-quorum,mixed-durability")
+
     def test_an_almost_full_replica_does_not_keep_a_full_one_in_sync(self) -> None:
         self.assert_pass("8750533")
 

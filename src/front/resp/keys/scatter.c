@@ -189,13 +189,28 @@ void scatter_end_round(struct scatter *scatter)
             scatter->entries[i].result_bytes = 0;
 }
 
-bool scatter_take(struct scatter *scatter, size_t position, struct result *out)
+static bool peek_result(const struct scatter *scatter, size_t position, struct result *out)
 {
-    struct entry *entry = &scatter->entries[position];
+    const struct entry *entry = &scatter->entries[position];
     if (entry->result_bytes == 0)
         return false;
     struct cursor in =
         cursor_of(slice_of(scatter->results.bytes + entry->result, entry->result_bytes));
-    entry->result_bytes = 0;
     return result_next(&in, out);
+}
+
+void scatter_visit_tickets(const struct scatter *scatter,
+                           void (*visit)(void *context, struct pop_ticket ticket), void *context)
+{
+    struct result result;
+    for (size_t i = scatter->first; i < scatter->end; i++)
+        if (peek_result(scatter, i, &result) && result.ticket.version != 0)
+            visit(context, result.ticket);
+}
+
+bool scatter_take(struct scatter *scatter, size_t position, struct result *out)
+{
+    bool has_result = peek_result(scatter, position, out);
+    scatter->entries[position].result_bytes = 0;
+    return has_result;
 }

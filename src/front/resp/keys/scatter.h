@@ -55,6 +55,10 @@ void scatter_on_reply(struct scatter *scatter, unsigned request, const struct re
 // again, so that the transactions behind them cannot overtake them.
 void scatter_end_round(struct scatter *scatter);
 
+// Visits the tickets of the pending pops among the stored results.
+void scatter_visit_tickets(const struct scatter *scatter,
+                           void (*visit)(void *context, struct pop_ticket ticket), void *context);
+
 // Removes a transaction's result, or returns false if it has none. `out` is valid until the next
 // round.
 bool scatter_take(struct scatter *scatter, size_t position, struct result *out);
