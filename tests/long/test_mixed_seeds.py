@@ -59,6 +59,10 @@ class Seeds(Mixed):
         self.run_all(seeds.FAST, 8801703, 8801703, "--with", "auto-minimum,redelivery,one-primary",
                      "--without", "durability-interval,durability-quorum,mixed-durability")
 
+    def test_a_switch_that_waits_for_a_lost_key_reads_little(self) -> None:
+        self.run_all(seeds.FAST, 8701869, 8701869, "--with", "auto-minimum,redelivery,one-primary",
+                     "--without", "durability-interval,durability-quorum,mixed-durability")
+
     def test_an_almost_full_replica_does_not_keep_a_full_one_in_sync(self) -> None:
         self.assert_pass("8750533")
 

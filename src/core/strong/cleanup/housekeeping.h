@@ -25,7 +25,8 @@ void housekeeping_schedule(const struct cleanup *cleanup, struct effects *effect
 // a lost record of which a member may still have a copy (rule 75).
 bool housekeeping_awaits_repair(const struct storage *storage, struct slice name);
 
-// Runs one step of the background task `name` now, if the shard can take a write.
-void housekeeping_run_task(struct cleanup *cleanup, struct shard *shard, struct slice name);
+// Runs one step of the background task `name` now, if the shard can take a write. Returns false
+// if the task is blocked, for example by a lost record, and a prompt retry would not help.
+bool housekeeping_run_task(struct cleanup *cleanup, struct shard *shard, struct slice name);
 
 #endif

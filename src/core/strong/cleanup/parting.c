@@ -3,7 +3,7 @@
 #include "base/rule.h"
 #include "core/strong/cleanup/housekeeping.h"
 
-enum { AGAIN_US = 2000 };
+enum { AGAIN_US = 2000, BLOCKED_AGAIN_US = 100 * 1000 };
 
 static bool is_parting(const struct keyspace *keyspace)
 {
@@ -71,8 +71,9 @@ static void prepare_parting(struct cleanup *cleanup, struct effects *effects, st
     if (tail_scan(&cleanup->storage->tail, store_key_slice(&first), store_key_slice(&end),
                   take_first, &found, STORE_PLAIN) != ERR_OK)
         return;
+    bool is_blocked = false;
     if (found.length > 0) {
-        housekeeping_run_task(cleanup, shard, store_key_slice(&found));
+        is_blocked = !housekeeping_run_task(cleanup, shard, store_key_slice(&found));
         // The task's own writes span slots, so they must be committed and synced too.
         shard->spanned = shard_newest_batch(shard);
     } else if (shard->committed >= shard->spanned &&
@@ -80,7 +81,7 @@ static void prepare_parting(struct cleanup *cleanup, struct effects *effects, st
         shard->may_part = true;
         cleanup->replication->wants_changed = true;
     }
-    effects_wake(effects, effects->now_us + AGAIN_US);
+    effects_wake(effects, effects->now_us + (is_blocked ? BLOCKED_AGAIN_US : AGAIN_US));
 }
 
 void parting_wants(const struct cleanup *cleanup, struct wants *out)
