@@ -163,6 +163,15 @@ static void write_everywhere(struct quorum_check *check)
     }
 }
 
+static unsigned count_learners(const struct cluster_map *map)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
+            count += node_set_count(map->keyspaces[i].sets[j].joining);
+    return count;
+}
+
 static void await_progress(struct quorum_check *check)
 {
     struct cluster_sim *cluster = check->cluster;
@@ -171,6 +180,7 @@ static void await_progress(struct quorum_check *check)
     unsigned steps_max = STEPS_MAX;
     for (unsigned step = 0; step < steps_max && quiet_steps < QUIET_STEPS; step++) {
         uint64_t epoch = cluster->newest.epoch;
+        unsigned learners = count_learners(&cluster->newest);
         uint64_t fetched_bytes = replica_checks_totals(cluster).fetched_bytes;
         if (cluster->violation != NULL || !must_progress(check))
             return;
@@ -181,7 +191,9 @@ static void await_progress(struct quorum_check *check)
         quiet_steps += check->waiting == 0;
         if (check->error != ERR_OK || epoch != cluster->newest.epoch)
             quiet_steps = 0;
-        // A catch-up needs a map for each keyspace that it completes.
+        // A catch-up needs a map for each keyspace that it completes, even an empty one.
+        if (steps_max < COPYING_STEPS_MAX && count_learners(&cluster->newest) < learners)
+            steps_max += QUIET_STEPS;
         if (steps_max < COPYING_STEPS_MAX &&
             replica_checks_totals(cluster).fetched_bytes > fetched_bytes)
             steps_max++;
