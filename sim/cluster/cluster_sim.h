@@ -166,4 +166,7 @@ unsigned cluster_sim_halted_count(const struct cluster_sim *cluster);
 void cluster_sim_trace(struct cluster_sim *cluster, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+// Returns the number of records in the stores of all nodes.
+size_t cluster_sim_count_records(const struct cluster_sim *cluster);
+
 #endif

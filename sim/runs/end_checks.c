@@ -310,14 +310,6 @@ static bool delete_lost_keys(struct sim_node *node)
     return has_lost;
 }
 
-static size_t count_records(const struct cluster_sim *cluster)
-{
-    size_t count = 0;
-    for (unsigned i = 0; i < cluster->node_count; i++)
-        count += store_sim_pairs(cluster->nodes[i].data, STORE_RECORDS);
-    return count;
-}
-
 static uint64_t count_reads(const struct cluster_sim *cluster)
 {
     uint64_t count = 0;
@@ -331,12 +323,12 @@ static const struct sim_node *await_cleanup(struct workload_sim *workload)
 {
     uint64_t looks_max = CLEANING_LOOKS + walls_apart_us(workload->cluster) / LOOK_US;
     size_t fewest = SIZE_MAX;
-    size_t records = count_records(workload->cluster);
+    size_t records = cluster_sim_count_records(workload->cluster);
     uint64_t earlier_reads = count_reads(workload->cluster);
     for (uint64_t looks = 0; looks < looks_max && first_unclean(workload) != NULL; looks++) {
         run_for(workload, LOOK_US);
-        if (count_records(workload->cluster) < fewest) {
-            fewest = count_records(workload->cluster);
+        if (cluster_sim_count_records(workload->cluster) < fewest) {
+            fewest = cluster_sim_count_records(workload->cluster);
             looks = 0;
         }
     }

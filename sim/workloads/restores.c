@@ -483,15 +483,24 @@ static const struct sim_node *find_leak(struct cluster_sim *cluster)
     return NULL;
 }
 
-// The short-lived targets are not deleted, because their restored TTLs must remove them.
+// The short-lived targets are not deleted, because their restored TTLs must remove them. With slow
+// reads, freeing their pages can take longer than the wait, which restarts while the stores shrink.
 static void check_leaks(struct workload *workload)
 {
     struct cluster_sim *cluster = workload->cluster;
     uint64_t wait_ms = LIMIT(STAGING_PATIENCE_MS, STAGING_PATIENCE_MS) + EXPIRY_SLACK_MS;
-    uint64_t end_us = workload_now_us(workload) + environment_scaled_us(cluster, wait_ms * 1000);
-    while (find_leak(cluster) != NULL && cluster->violation == NULL &&
-           workload_now_us(workload) < end_us)
+    uint64_t end_us = 0;
+    size_t fewest = SIZE_MAX;
+    while (find_leak(cluster) != NULL && cluster->violation == NULL) {
+        size_t records = cluster_sim_count_records(cluster);
+        if (records < fewest) {
+            fewest = records;
+            end_us = workload_now_us(workload) + environment_scaled_us(cluster, wait_ms * 1000);
+        }
+        if (workload_now_us(workload) >= end_us)
+            break;
         workload_wait(workload, SECOND_US);
+    }
     const struct sim_node *node = find_leak(cluster);
     if (node != NULL)
         cluster_sim_violation(cluster, "restores have leaked records on node %u", node->index + 1);
