@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/executor/conditional.h"
 #include "core/strong/strong_state.h"
+#include "sim/faults/faults.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -167,6 +168,10 @@ static void follow_life(const struct attempt *attempt, const struct linear_outco
     if (expiry_ms == 0)
         cluster_sim_violation(cluster, "%s was written with a TTL but has no expiry time",
                               workload->keys[attempt->key].name);
+    // A node that is cut off advances the cluster time at the rate of its own clock, so it can get
+    // ahead of the latest clock if that one runs slow.
+    if (cluster->rate_ppm_max > 0 || cluster->has_drift)
+        expiry_ms -= attempt->ttl_ms * 2 * FAULTS_RATE_PPM_MAX / (1000 * 1000);
     if (latest_ms(cluster) + NEARLY_MS >= expiry_ms)
         return;
     linear_end(workload->keys[attempt->key].history, attempt->expiring,
