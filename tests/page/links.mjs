@@ -327,6 +327,21 @@ test("channels, links, authors and replies have feeds that need no session", () 
         await page.getByRole("dialog").waitFor({ state: "detached" });
     }));
 
+// Input that follows a navigation must not reach the previous view.
+test("a link and a search replace the view before any further event", () =>
+    withSession(here, async (page) => {
+        await page.getByRole("heading", { name: "Newest links" }).waitFor();
+        const headingAfterClick = async (element) => {
+            element.click();
+            await Promise.resolve(); // The page renders in a microtask.
+            return document.querySelector("h1").textContent;
+        };
+        const muted = page.getByRole("link", { name: "Muted", exact: true });
+        assert.equal(await muted.evaluate(headingAfterClick), "Muted authors");
+        await page.getByLabel("Paste a link").fill("words");
+        assert.equal(await button(page, "Search").evaluate(headingAfterClick), "Results for “words”");
+    }));
+
 test("relative times are refreshed", () =>
     withSession(here, async (page) => {
         await page.clock.install();

@@ -35,9 +35,10 @@ export function useRoute() {
     const [route, setRoute] = useState(currentRoute);
     useEffect(() => {
         const update = () => setRoute(currentRoute());
-        addEventListener("hashchange", update);
+        // Unlike `hashchange`, this event fires during the navigation, so no input reaches the previous view.
+        addEventListener("popstate", update);
         update(); // The fragment may have changed before the listener was added.
-        return () => removeEventListener("hashchange", update);
+        return () => removeEventListener("popstate", update);
     }, []);
     return route;
 }
