@@ -2,6 +2,7 @@
 
 #include "core/tree/garbage.h"
 #include "core/tree/hash.h"
+#include "core/tree/head_search.h"
 #include "core/tree/search.h"
 #include "core/tree/sorted_set.h"
 #include "core/tree/staging.h"
@@ -283,6 +284,11 @@ static void reach_pages_of_lost_key(struct check *check, const struct record *re
     struct record head;
     if (!store_key_is_valid(key) || !txn_stat(check->txn, key, &head) || head.type != VALUE_LOST)
         return;
+    if (head_search_is_running(&extent)) { // the record does not know the slots of the pages
+        for (uint16_t slot = 0; slot < SLOTS; slot++)
+            reach_range(check, &extent, slot, EXTENT_NUMBER_FIRST, UINT64_MAX);
+        return;
+    }
     reach_range(check, &extent, extent.slot, EXTENT_NUMBER_FIRST, UINT64_MAX);
     if (extent_is_relocating(&extent))
         reach_range(check, &extent, extent.old_slot, EXTENT_NUMBER_FIRST, UINT64_MAX);

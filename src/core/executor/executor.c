@@ -13,6 +13,7 @@
 #include "core/executor/pop_settlement.h"
 #include "core/executor/runner.h"
 #include "core/tree/garbage.h"
+#include "core/tree/head_search.h"
 #include "core/tree/orphans.h"
 #include "core/tree/relocation.h"
 #include "core/tree/staging.h"
@@ -57,7 +58,7 @@ static void run_request(void *context, struct txn *txn, const struct request *re
 static void rebuild_task(struct txn *txn, struct slice name)
 {
     if (store_key_name(name).bytes[0] == SYSTEM_RELOCATION) {
-        relocation_rebuild(txn, name);
+        head_search_begin(txn, name);
     } else {
         txn_remove(txn, name, slice_of(NULL, 0));
         extent_search_orphans(txn, store_key_slot(name));

@@ -5,8 +5,6 @@
 
 #include <stdlib.h>
 
-enum { RETRY_MS = 30 * 1000 };
-
 // --- sets of extent IDs, which are sorted arrays
 
 static int compare_ids(const void *left, const void *right)
@@ -84,7 +82,7 @@ static bool list_unowned(struct txn *txn, uint16_t slot, struct buf *ids)
         owners_scan(txn, &first, &end, &owners);
     if (owners.next.length > 0)
         buf_clear(ids);
-    return ids->length == 0 || !owners.has_lost;
+    return ids->length == 0 || owners.lost.length == 0;
 }
 
 // --- the task
@@ -162,6 +160,7 @@ void orphans_step(struct txn *txn, struct slice name)
     buf_init(&candidates, VALUE_BYTES_MAX);
     // Pages move between the slots while the keyspace changes to several primaries.
     if (txn->setting.reach == TXN_PARTING || !continue_search(txn, name, record.value, &candidates))
-        txn_put(txn, name, &(struct record){.expiry_ms = txn->setting.now_ms + RETRY_MS});
+        txn_put(txn, name,
+                &(struct record){.expiry_ms = txn->setting.now_ms + OWNERS_LOST_RETRY_MS});
     buf_release(&candidates);
 }

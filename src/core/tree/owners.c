@@ -15,10 +15,12 @@ static bool list_owner(void *context, struct slice name, const struct record *re
         return false;
     }
     listing->scan->records_left--;
-    if (record->type == VALUE_LOST)
-        listing->scan->has_lost = true;
-    else if (store_key_kind(name) == RECORD_SYSTEM || value_type_has_pages(record->type))
+    if (record->type == VALUE_LOST) {
+        if (listing->scan->lost.length == 0)
+            store_key_copy(&listing->scan->lost, name);
+    } else if (store_key_kind(name) == RECORD_SYSTEM || value_type_has_pages(record->type)) {
         buf_append_counted(&listing->names, name);
+    }
     return true;
 }
 

@@ -4,13 +4,16 @@
 
 #include "core/txn/extent.h"
 
+// A task that waits for a lost key examines it again after this time.
+#define OWNERS_LOST_RETRY_MS UINT64_C(30000)
+
 struct owner_scan {
     // Receives borrowed arguments, and may use the transaction.
     void (*visit)(void *context, struct slice name, const struct extent *extent);
     void *context;
     unsigned records_left; // keys without pages count too
     struct store_key next; // the first record beyond that limit, or empty
-    bool has_lost;         // the scan has met a placeholder, which may own any extent
+    struct store_key lost; // the first placeholder, which may own any extent, or empty
 };
 
 // The range first <= name < end must consist of keys, or of staging records.

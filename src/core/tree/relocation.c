@@ -1,7 +1,7 @@
 #include "core/tree/relocation.h"
 
 #include "core/tree/garbage.h"
-#include "core/tree/owners.h"
+#include "core/tree/head_search.h"
 #include "core/txn/keys.h"
 
 static void move_pages(struct txn *txn, struct extent *extent)
@@ -48,8 +48,8 @@ static void advance(struct txn *txn, struct key *key, struct slice relocation)
     extent_follow_head(txn, &extent, name, name);
 }
 
-// `head` is empty if the collection was deleted. While a lost record is rebuilt, `extent` is empty,
-// and `head` is the key at which the search continues.
+// `head` is empty if the collection was deleted. While a lost record is rebuilt (head_search.h), it
+// is the key at which the search continues.
 static bool read_relocation(struct txn *txn, struct slice name, struct record *record,
                             struct extent *extent, struct store_key *head)
 {
@@ -83,7 +83,7 @@ static bool was_replaced(struct txn *txn, struct slice head, const struct extent
 static bool end_if_replaced(struct txn *txn, struct slice name, struct slice head,
                             const struct extent *extent)
 {
-    if (head.length == 0 || extent->end == 0 || !was_replaced(txn, head, extent))
+    if (head.length == 0 || head_search_is_running(extent) || !was_replaced(txn, head, extent))
         return false;
     txn_remove(txn, name, slice_of(NULL, 0));
     extent_search_orphans(txn, extent->slot);
@@ -127,55 +127,6 @@ void relocation_end_replaced(struct txn *txn, uint16_t slot, unsigned count_max)
     buf_release(&listing.names);
 }
 
-static void save_search(struct txn *txn, struct slice name, const struct store_key *next)
-{
-    struct buf value;
-    buf_init(&value, VALUE_BYTES_MAX);
-    extent_encode(&value, &(struct extent){.end = 0});
-    buf_append_slice(&value, store_key_slice(next));
-    txn_put(txn, name,
-            &(struct record){.value = buf_slice(&value), .expiry_ms = txn->setting.now_ms});
-    buf_release(&value);
-}
-
-void relocation_rebuild(struct txn *txn, struct slice name)
-{
-    struct store_key first;
-    store_key_make(&first, txn->setting.keyspace, 0, slice_of(NULL, 0));
-    save_search(txn, name, &first);
-}
-
-struct search {
-    struct slice relocation;
-    struct extent extent;
-    struct store_key head;
-};
-
-static void compare_head(void *context, struct slice name, const struct extent *extent)
-{
-    struct search *search = context;
-    struct store_key relocation;
-    extent_relocation_name(&relocation, store_key_keyspace(name), extent);
-    if (!slice_equal(store_key_slice(&relocation), search->relocation))
-        return;
-    search->extent = *extent;
-    store_key_copy(&search->head, name);
-}
-
-// A rename or a delete of the head rewrites the record, so the search cannot miss it.
-static void search_head(struct txn *txn, struct slice name, const struct store_key *first)
-{
-    struct search search = {.relocation = name};
-    struct owner_scan scan = {.visit = compare_head, .context = &search};
-    owners_walk(txn, first, &scan);
-    struct slice head = store_key_slice(&search.head);
-    txn_remove(txn, name, slice_of(NULL, 0));
-    if (head.length > 0)
-        extent_follow_head(txn, &search.extent, head, head);
-    else if (scan.next.length > 0)
-        save_search(txn, name, &scan.next);
-}
-
 void relocation_step(struct txn *txn, struct slice name)
 {
     struct record record;
@@ -188,10 +139,13 @@ void relocation_step(struct txn *txn, struct slice name)
         return;
     // The keyspace may be switching to one primary per slot. The switch waits for this task, so all
     // keys are still on this primary and the task may use all slots.
-    if (txn->setting.reach == TXN_PARTING)
+    bool is_awaited = txn->setting.reach == TXN_PARTING;
+    if (is_awaited)
         txn->setting.reach = TXN_ALL_SLOTS;
-    if (extent.end == 0) {
-        search_head(txn, name, &head);
+    if (head_search_is_running(&extent)) {
+        // The switch repeats a successful step at once, so a step that cannot advance must fail.
+        if (head_search_step(txn, name, &extent, &head) == HEAD_SEARCH_BLOCKED && is_awaited)
+            txn_fail_lost(txn, store_key_slice(&head));
         return;
     }
     // Every step of a background task must rewrite or remove the task's record (struct executor).

@@ -17,7 +17,4 @@ void relocation_step(struct txn *txn, struct slice name);
 // keyspace; relocation_step deals with any others.
 void relocation_end_replaced(struct txn *txn, uint16_t slot, unsigned count_max);
 
-// Replaces the placeholder of a lost relocation record with a task that searches for its head.
-void relocation_rebuild(struct txn *txn, struct slice name);
-
 #endif

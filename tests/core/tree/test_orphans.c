@@ -199,3 +199,58 @@ ORPHANS_TEST(test_orphans__the_pages_of_a_renamed_lost_head_are_freed)
     fixture_verify(&source);
     assert_false(fixture_step(&source, SYSTEM_RELOCATION));
 }
+
+// Loses the head of a renamed collection and its relocation record. `head` receives the head.
+static void lose_renamed_head_and_relocation(struct buf *head)
+{
+    struct key key;
+    create("{a}kept");
+    create("{a}lost");
+    move("{a}lost", "{b}lost", true);
+    assert_true(key_open(&source.txn, slice_of_text("{b}lost"), &key));
+    buf_init(head, VALUE_BYTES_MAX);
+    buf_append_slice(head, key.head);
+    lose("{b}lost");
+    lose_first_system_record();
+    fixture_run_due(&source);
+}
+
+ORPHANS_TEST(test_orphans__pages_without_a_head_and_a_relocation_record_are_freed)
+{
+    struct buf head;
+    lose_renamed_head_and_relocation(&head);
+    overwrite("{b}lost");
+    fixture_run_due(&source);
+    assert_true(fixture_step(&source, SYSTEM_RELOCATION));
+    fixture_run_due(&source);
+    fixture_verify(&source);
+    assert_false(fixture_step(&source, SYSTEM_RELOCATION));
+    buf_release(&head);
+}
+
+ORPHANS_TEST(test_orphans__a_head_that_returns_regains_its_lost_relocation_record)
+{
+    struct buf head;
+    lose_renamed_head_and_relocation(&head);
+    overwrite("{a}other");
+    lose("{a}other");
+    overwrite("{a}other"); // searches the slot of the pages
+    fixture_run_due(&source);
+    fixture_verify(&source);
+    replace("{b}lost", VALUE_LIST, buf_slice(&head));
+    assert_true(fixture_step(&source, SYSTEM_RELOCATION));
+    fixture_verify(&source);
+    buf_release(&head);
+}
+
+ORPHANS_TEST(test_orphans__another_lost_key_does_not_delay_the_search_for_an_intact_head)
+{
+    create("{c}moved");
+    move("{c}moved", "{a}moved", true);
+    lose("{b}lost");
+    for (const char *const *key = (const char *[]){"{b}1", "{b}2", "{b}3", NULL}; *key; key++)
+        overwrite(*key);
+    lose_first_system_record();
+    fixture_run_due(&source);
+    fixture_verify(&source);
+}
