@@ -6,6 +6,9 @@ import unittest
 
 import seeds
 
+DEFAULT_SETTINGS = ("--with", "auto-minimum,redelivery,one-primary",
+                    "--without", "durability-interval,durability-quorum,mixed-durability")
+
 
 class Mixed(seeds.SeedsTest):
     command = ["run"]
@@ -52,16 +55,19 @@ class Seeds(Mixed):
                      "--without", "idle-hours")
 
     def test_a_voter_that_no_quorum_hears_causes_no_series_of_maps(self) -> None:
-        self.run_all(seeds.FAST, 8301554, 8301554, "--with", "auto-minimum,redelivery,one-primary",
-                     "--without", "durability-interval,durability-quorum,mixed-durability")
+        self.run_all(seeds.FAST, 8301554, 8301554, *DEFAULT_SETTINGS)
 
     def test_a_pop_does_not_return_while_its_pipeline_waits_for_another_shard(self) -> None:
-        self.run_all(seeds.FAST, 8801703, 8801703, "--with", "auto-minimum,redelivery,one-primary",
-                     "--without", "durability-interval,durability-quorum,mixed-durability")
+        self.run_all(seeds.FAST, 8801703, 8801703, *DEFAULT_SETTINGS)
 
     def test_a_switch_that_waits_for_a_lost_key_reads_little(self) -> None:
-        self.run_all(seeds.FAST, 8701869, 8701869, "--with", "auto-minimum,redelivery,one-primary",
-                     "--without", "durability-interval,durability-quorum,mixed-durability")
+        self.run_all(seeds.FAST, 8701869, 8701869, *DEFAULT_SETTINGS)
+
+    def test_the_pages_of_a_lost_head_are_freed_without_its_relocation_record(self) -> None:
+        self.run_all(seeds.FAST, 8700706, 8700706, *DEFAULT_SETTINGS)
+
+    def test_an_operator_trusts_the_suspect_that_has_kept_its_store(self) -> None:
+        self.run_all(seeds.FAST, 9300107, 9300107, *DEFAULT_SETTINGS)
 
     def test_an_almost_full_replica_does_not_keep_a_full_one_in_sync(self) -> None:
         self.assert_pass("8750533")
