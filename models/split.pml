@@ -11,6 +11,9 @@
 //  3. The outcome is unknown only if the old primary has failed, and a second fault has prevented
 //     the split from draining or dropping it.
 //
+// Lost batches only delay a split, because the drain waits for the follower (rule 34). The failure
+// of a third node does not affect it either, because a failover splits no running primary's shard.
+//
 // Each mutant removes one clause:
 //  - split-undrained: A running primary drains before its shard splits.
 //  - split-beside-down: A split removes a down primary from all parts.

@@ -18,6 +18,8 @@
     X(FIELD_TIMER, "field-timer")         /* a hash's timer follows its earliest field */          \
     X(PROBE_SHARDS, "probe-shards")       /* a write whose shard has split is looked up */         \
     X(DIVIDE_RECEIPT, "divide-receipt")   /* each part of a split shard keeps the receipt */       \
+    X(DRAIN_BATCHES, "drain-batches")     /* a drain waits until the replicas have its batches */  \
+    X(SPLIT_LATER, "split-later")         /* a failover splits no shard of a running primary */    \
     X(WATCH_ABSENT, "watch-absent")       /* a watch notices a key that was created and deleted */ \
     X(NO_GAPS, "no-gaps")                 /* a replica applies batches in order */                 \
     X(COMMIT_BY_BATCH, "commit-by-batch") /* a commit does not cover later batches */              \

@@ -135,6 +135,15 @@ node_set cluster_map_in_state(const struct cluster_map *map, enum node_state sta
     return nodes;
 }
 
+node_set cluster_map_faulty(const struct cluster_map *map)
+{
+    node_set nodes = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].state == NODE_DOWN && map->nodes[i].down_reason != DOWN_STOPPED)
+            nodes |= node_bit(map->nodes[i].id);
+    return nodes;
+}
+
 node_set cluster_map_quorum_users(const struct cluster_map *map)
 {
     node_set users = 0;

@@ -190,6 +190,8 @@ node_set cluster_map_members(const struct cluster_map *map);
 node_set cluster_map_settlers(const struct cluster_map *map);
 node_set cluster_map_in_state(const struct cluster_map *map, enum node_state state);
 node_set cluster_map_live(const struct cluster_map *map);
+// Returns the nodes that are down after a failure, and not after an orderly stop.
+node_set cluster_map_faulty(const struct cluster_map *map);
 struct store_set cluster_map_voter_stores(const struct cluster_map *map);
 
 // Returns whether `nodes` include a majority of the voters.

@@ -507,6 +507,21 @@ static bool postpones_split(struct coordinator *coordinator, const struct cluste
     return true;
 }
 
+// Computes the next map, and returns false if nothing changes. A failover does not wait for a
+// drain, so it leaves out the requests that would split the shard of a running primary (rule 72).
+// The members repeat them in the next epoch.
+static bool compute_next_map(const struct cluster_map *map, struct wants *wants,
+                             struct cluster_map *next)
+{
+    if (!next_map_compute(map, wants, next))
+        return false;
+    if (wants->fate.down == 0 || map_step_split_primaries(map, next) == 0 || !RULE(SPLIT_LATER))
+        return true;
+    wants->change_count = wants->part_count = wants->promote_count = 0;
+    cluster_map_release(next);
+    return next_map_compute(map, wants, next);
+}
+
 static void look_for_next(struct coordinator *coordinator, struct agreement *agreement,
                           struct effects *effects)
 {
@@ -540,7 +555,7 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
     wants->prefixes = &coordinator->prefixes;
     node_set holders = suspects_holders(&agreement->map, wants, wants->spared);
     add_down(&wants->fate, suspects_blockers(&agreement->map, wants, holders), DOWN_SILENT);
-    if (!next_map_compute(&agreement->map, wants, &next))
+    if (!compute_next_map(&agreement->map, wants, &next))
         return;
     if (!postpones_split(coordinator, &agreement->map, &next, effects)) {
         agreement_propose(agreement, effects, &next, wants->fate.down, wants->spared);

@@ -47,17 +47,6 @@ static node_set expected_back(const struct cluster_map *map, const struct keyspa
     return keyspace->strategy == STRATEGY_CONSISTENT ? nodes : 0;
 }
 
-// Returns the nodes that are down after a failure. One that has stopped in an orderly way is
-// probably restarting, and would be back before its data was copied.
-static node_set failed_nodes(const struct cluster_map *map)
-{
-    node_set nodes = 0;
-    for (unsigned i = 0; i < map->node_count; i++)
-        if (map->nodes[i].state == NODE_DOWN && map->nodes[i].down_reason != DOWN_STOPPED)
-            nodes |= node_bit(map->nodes[i].id);
-    return nodes;
-}
-
 // Returns the nodes that are replaced in this keyspace before their repair delay has ended, because
 // a shard cannot accept writes without a stand-in (rule 27). They stay replaced while they are
 // down.
@@ -70,7 +59,9 @@ static node_set urgently_replaced(const struct cluster_map *map,
         keyspace->keyspace.together || !cluster_map_speaks(map, LEVEL_0_8) || !RULE(URGENT_REPAIR))
         return 0;
     node_set live = cluster_map_live(map);
-    node_set failed = failed_nodes(map);
+    // A node that has stopped in an orderly way is probably restarting, and would be back before
+    // its data was copied.
+    node_set failed = cluster_map_faulty(map);
     node_set nodes = 0;
     for (unsigned i = 0; i < keyspace->set_count; i++) {
         const struct replica_set *set = &keyspace->sets[i];

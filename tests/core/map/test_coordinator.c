@@ -157,6 +157,34 @@ TEST_WITH(test_coordinator__a_split_waits_for_at_most_two_leases, open_bench, cl
     assert_true(proposes(bench));
 }
 
+static bool splits_in_a_failover(void)
+{
+    static struct wants wants;
+    struct cluster_map proposed;
+    void *state;
+    (void)open_bench(&state);
+    struct bench *bench = state;
+    struct agreement *agreement = &bench->voter.agreement;
+    wish_split(bench);
+    wants_clear(&wants);
+    wants.stopping = node_bit(3);
+    wish(bench, &wants);
+    tick(bench, LONE_START_US);
+    cluster_map_init(&proposed);
+    assert_int_equal(cluster_map_decode(buf_slice(&agreement->value), &proposed), ERR_OK);
+    assert_int_equal(cluster_map_in_state(&proposed, NODE_DOWN), node_bit(3));
+    bool splits = proposed.keyspaces[0].set_count > 1;
+    cluster_map_release(&proposed);
+    (void)close_bench(&state);
+    return splits;
+}
+
+TEST_WITH(test_coordinator__a_failover_splits_no_shard_of_a_running_primary, NULL, broken_rule_mend)
+{
+    assert_false(splits_in_a_failover());
+    broken_rule_goes_wrong(RULE_SPLIT_LATER, splits_in_a_failover);
+}
+
 // The leader brings in sync who should be, unasked; another voter does not.
 TEST_WITH(test_coordinator__only_the_leader_acts_unasked, open_bench, close_bench)
 {

@@ -50,7 +50,8 @@ TEST(test_handover__a_settling_replica_asks_for_the_commit_that_it_missed)
     bench_free(bench);
 }
 
-TEST(test_handover__settling_gives_up_on_a_silent_replica)
+// Returns a cluster whose primary has begun to drain while replica Q acknowledges nothing.
+static struct strong_bench *settle_beside_silent_replica(void)
 {
     struct strong_bench *bench = shard_bench_new();
     bench->cut[Q] = node_bit(P);
@@ -58,7 +59,25 @@ TEST(test_handover__settling_gives_up_on_a_silent_replica)
     scenario_settle(bench, P);
     bench_live(bench, 1, ASK_AGAIN_US);
     assert_false(scenario_has_settled(bench, P));
-    bench_live(bench, 1, 1000 * 1000);
+    return bench;
+}
+
+TEST(test_handover__a_stopping_primary_soon_gives_up_on_a_silent_replica)
+{
+    struct strong_bench *bench = settle_beside_silent_replica();
+    scenario_drain(bench, P);
+    bench_live(bench, 1, 150 * 1000);
+    assert_true(scenario_has_settled(bench, P));
+    bench_free(bench);
+}
+
+// Rule 72: the next map may split the shard.
+TEST(test_handover__a_running_primary_waits_until_a_silent_replica_can_be_marked_as_down)
+{
+    struct strong_bench *bench = settle_beside_silent_replica();
+    bench_live(bench, 1, 2000 * 1000);
+    assert_false(scenario_has_settled(bench, P));
+    bench_live(bench, 1, 500 * 1000);
     assert_true(scenario_has_settled(bench, P));
     bench_free(bench);
 }

@@ -23,6 +23,9 @@ void failover_on_tail(struct replication *replication, struct effects *effects, 
 // them from time to time, because they do not send an empty batch 1.
 node_set failover_await_first_batches(struct replication *replication, struct effects *effects);
 
+// Returns whether a live in-sync replica may lack an uncommitted write of this primary.
+bool failover_has_unreplicated(struct replication *replication);
+
 // Returns whether this node can stop cleanly: it has no uncommitted records, and the replicas of
 // its slots know that all of its batches are committed. If not, and `may_ask` is true, it asks the
 // nodes that it is waiting for about their progress.
