@@ -1,6 +1,7 @@
 #include "core/tree/head_search.h"
 
 #include "core/tree/owners.h"
+#include "model/value_type.h"
 
 static void save_search(struct txn *txn, struct slice name, const struct extent *extent,
                         const struct store_key *next, uint64_t delay_ms)
