@@ -69,6 +69,9 @@ class Seeds(Mixed):
     def test_an_operator_trusts_the_suspect_that_has_kept_its_store(self) -> None:
         self.run_all(seeds.FAST, 9300107, 9300107, *DEFAULT_SETTINGS)
 
+    def test_writes_wait_for_a_second_copy_while_its_catch_up_advances(self) -> None:
+        self.run_all(seeds.FAST, 9400008, 9400008, *DEFAULT_SETTINGS)
+
     def test_an_almost_full_replica_does_not_keep_a_full_one_in_sync(self) -> None:
         self.assert_pass("8750533")
 
