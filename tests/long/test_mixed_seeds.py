@@ -72,6 +72,9 @@ class Seeds(Mixed):
     def test_writes_wait_for_a_second_copy_while_its_catch_up_advances(self) -> None:
         self.run_all(seeds.FAST, 9400008, 9400008, *DEFAULT_SETTINGS)
 
+    def test_a_final_booking_whose_outcome_record_is_lost_does_not_stay_tentative(self) -> None:
+        self.run_all(seeds.FAST, 9400152, 9400152, *DEFAULT_SETTINGS)
+
     def test_an_almost_full_replica_does_not_keep_a_full_one_in_sync(self) -> None:
         self.assert_pass("8750533")
 

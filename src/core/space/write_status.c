@@ -53,7 +53,9 @@ static enum err find_unrecorded(struct space *space, struct write_id write,
                     !has_whole_decision(space, &version->header);
         if (!version_is_live(version) || stamp_compare(version->header.version, write.version) != 0)
             continue;
-        if (*outcome == OUTCOME_FORGOTTEN && !version_is_tentative(version)) {
+        // The final value proves the outcome if its record was removed, or lost with its disks.
+        if (!version_is_tentative(version) &&
+            (*outcome == OUTCOME_FORGOTTEN || has_whole_decision(space, &version->header))) {
             *outcome = OUTCOME_FINAL;
             return ERR_OK;
         }

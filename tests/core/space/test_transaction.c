@@ -131,6 +131,21 @@ TEST_WITH(test_transaction__waits_for_all_its_parts, set_up, tear_down)
     assert_row(*state, PRIMARY, "AA--", "AA--");
 }
 
+// Only the first operation of a batch, the final value, has survived the loss of some disks.
+TEST_WITH(test_transaction__a_stable_value_is_final_without_its_outcome_record, set_up, tear_down)
+{
+    struct space *survivor = bench_space(*state, OTHER);
+    struct write_id write = {slice_of_text("a"), commit(*state, PRIMARY, "A")};
+    struct write_status status;
+    bench_send(*state, PRIMARY, OTHER);
+    bench_decide(*state, PRIMARY);
+    send_first_operation(*state, PRIMARY, OTHER);
+    assert_row(*state, OTHER, "A---", "A---");
+    knowledge_copy(&survivor->stable, &survivor->known);
+    assert_int_equal(write_status_find(survivor, write, &status), ERR_OK);
+    assert_int_equal(status.result.outcome, OUTCOME_FINAL);
+}
+
 TEST_WITH(test_transaction__conditions_leave_no_history_on_their_key, set_up, tear_down)
 {
     book_everywhere(*state, "S");
