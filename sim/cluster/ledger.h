@@ -80,7 +80,7 @@ struct ledger {
     unsigned rotten_count;
     struct recent_losses recent;
     // For a member that was rolled back, its last incarnation before that. It is 0 again once a map
-    // has admitted a later one.
+    // has admitted a later one that still runs.
     uint64_t rolled_back[NODES_MAX + 1];
     enum tag_state tags[LEDGER_TAGS_MAX];
     bool was_on_lost_disk[LEDGER_TAGS_MAX];
