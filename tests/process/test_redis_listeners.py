@@ -196,14 +196,14 @@ class RedisListeners(cluster.ClusterTest):
     def test_the_command_for_a_new_node_has_the_redis_and_sentinel_settings(self) -> None:
         sentinel, = ports.free(1)
         self.start(*self.tcp, "--sentinel", f":{sentinel}", "--sentinel-public", "--redis-socket", self.path,
-                   "--redis-disabled-commands", "KEYS FLUSHALL")
+                   "--redis-disabled-commands", "KEYS FLUSHALL", "--io-threads", "1")
         address = f"other.example:{self.nodes.peer_port(1) + 7}"
         words = cluster.run_program(cluster.BRUSIO, "--endpoint", f"127.0.0.1:{self.nodes.http_port(1)}", "--json",
                                     "--token-file", self.nodes.path("token"), "nodes", "add", address,
                                     "--no-wait").json()["command"]
         self.assertEqual(words[words.index("--join") + 2:],
                          ["--redis", f"127.0.0.1:{self.port + 7}", "--sentinel", f":{sentinel + 7}",
-                          "--sentinel-public", "--redis-disabled-commands", "KEYS FLUSHALL"])
+                          "--sentinel-public", "--redis-disabled-commands", "KEYS FLUSHALL", "--io-threads", "1"])
 
 
 if __name__ == "__main__":
