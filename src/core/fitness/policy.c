@@ -62,15 +62,22 @@ bool policy_shard_can_continue(enum unfit_cause cause, unsigned min_in_sync, nod
     return copies >= ROWS[cause].copies && !breaks_minimum;
 }
 
+static const char *zone_of_member(const struct cluster_map *map, node_id id)
+{
+    const struct map_node *member = cluster_map_node(map, id);
+    CHECK(member != NULL);
+    return member->zone;
+}
+
 // Returns whether `others` are all in one zone, and the member is outside it.
 static bool is_only_distant_copy(const struct cluster_map *map, node_set others, node_id id)
 {
-    const char *zone = cluster_map_node(map, node_set_first(others))->zone;
+    const char *zone = zone_of_member(map, node_set_first(others));
     for (node_id other = node_set_first(others); other != NODE_NONE;
          other = node_set_after(others, other))
-        if (strcmp(cluster_map_node(map, other)->zone, zone) != 0)
+        if (strcmp(zone_of_member(map, other), zone) != 0)
             return false;
-    return zone[0] != '\0' && strcmp(cluster_map_node(map, id)->zone, zone) != 0;
+    return zone[0] != '\0' && strcmp(zone_of_member(map, id), zone) != 0;
 }
 
 // Returns whether the member's absence matters to this shard.
