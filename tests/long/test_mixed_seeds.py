@@ -75,6 +75,12 @@ class Seeds(Mixed):
     def test_a_final_booking_whose_outcome_record_is_lost_does_not_stay_tentative(self) -> None:
         self.run_all(seeds.FAST, 9400152, 9400152, *DEFAULT_SETTINGS)
 
+    def test_a_rolled_back_voter_that_has_missed_its_admission_needs_all_other_voters(self) -> None:
+        self.run_all(seeds.FAST, 9400268, 9400268, *DEFAULT_SETTINGS)
+
+    def test_a_node_with_pops_once_redelivers_nothing_during_an_upgrade(self) -> None:
+        self.assert_pass("9410380")
+
     def test_an_almost_full_replica_does_not_keep_a_full_one_in_sync(self) -> None:
         self.assert_pass("8750533")
 
