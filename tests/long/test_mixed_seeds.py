@@ -81,6 +81,9 @@ class Seeds(Mixed):
     def test_a_node_with_pops_once_redelivers_nothing_during_an_upgrade(self) -> None:
         self.assert_pass("9410380")
 
+    def test_a_booking_whose_decision_is_hidden_is_not_reported_as_unknown(self) -> None:
+        self.run_all(seeds.FAST, 9401600, 9401600, *DEFAULT_SETTINGS)
+
     def test_an_almost_full_replica_does_not_keep_a_full_one_in_sync(self) -> None:
         self.assert_pass("8750533")
 

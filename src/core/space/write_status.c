@@ -2,6 +2,7 @@
 
 #include "core/space/checkpoint.h"
 #include "core/space/forecast.h"
+#include "core/space/space_load.h"
 
 // The operation that supersedes a decided write can arrive before the write's outcome.
 static bool may_have_superseded(const struct operation *header, struct stamp version)
@@ -37,6 +38,19 @@ static enum err find_queued(struct space *space, const struct queued_part *part,
     return error;
 }
 
+// A peer can receive a write only as its final value, which is hidden until a checkpoint arrives
+// (rule R42). The write is then still tentative, and not unknown.
+static enum err find_hidden(struct space *space, struct write_id write)
+{
+    if (!checkpoint_is_awaited(space))
+        return ERR_NOT_FOUND;
+    enum err error = space_load(space, write.key, &space->versions);
+    for (uint32_t i = 0; error == ERR_OK && i < space->versions.count; i++)
+        if (stamp_compare(space->versions.list[i].header.version, write.version) == 0)
+            return ERR_OK;
+    return error == ERR_OK ? ERR_NOT_FOUND : error;
+}
+
 static enum err find_unrecorded(struct space *space, struct write_id write,
                                 struct write_status *out)
 {
@@ -63,7 +77,9 @@ static enum err find_unrecorded(struct space *space, struct write_id write,
         *out = status_of_tentative(&version->header, stored.value);
         return error;
     }
-    return error == ERR_OK && !is_known && *outcome != OUTCOME_FORGOTTEN ? ERR_NOT_FOUND : error;
+    if (error != ERR_OK || is_known || *outcome == OUTCOME_FORGOTTEN)
+        return error;
+    return find_hidden(space, write);
 }
 
 enum err write_status_find(struct space *space, struct write_id write, struct write_status *out)

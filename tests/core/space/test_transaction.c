@@ -1,5 +1,6 @@
 // Transactions, checkpoints and forgotten outcomes in a first-wins keyspace (rules R41 to R43).
 #include "core/space/decision_batch.h"
+#include "core/space/space_load.h"
 #include "core/space/transaction.h"
 #include "core/space/write_status.h"
 #include "bench_decide.h"
@@ -144,6 +145,26 @@ TEST_WITH(test_transaction__a_stable_value_is_final_without_its_outcome_record, 
     knowledge_copy(&survivor->stable, &survivor->known);
     assert_int_equal(write_status_find(survivor, write, &status), ERR_OK);
     assert_int_equal(status.result.outcome, OUTCOME_FINAL);
+}
+
+TEST_WITH(test_transaction__a_write_whose_final_value_is_hidden_is_tentative, set_up, tear_down)
+{
+    struct write_id write = {slice_of_text("a"), commit(*state, PRIMARY, "AA")};
+    struct space *follower = bench_space(*state, OTHER);
+    struct bench_parcels parcels = {0};
+    struct write_status status;
+    bench_decide(*state, PRIMARY);
+    bench_pack(*state, PRIMARY, &follower->known, &parcels);
+    for (uint32_t i = 0; i < parcels.count; i++) {
+        (void)bench_deliver(*state, OTHER, &parcels.list[i], SPACE_FROM_SESSION);
+        assert_int_equal(space_load(follower, write.key, &follower->versions), ERR_OK);
+        if (follower->versions.count > 0)
+            break;
+    }
+    assert_row(*state, OTHER, "----", "----");
+    assert_int_equal(write_status_find(follower, write, &status), ERR_OK);
+    assert_int_equal(status.result.outcome, OUTCOME_TENTATIVE);
+    bench_parcels_release(&parcels);
 }
 
 TEST_WITH(test_transaction__conditions_leave_no_history_on_their_key, set_up, tear_down)
