@@ -26,6 +26,10 @@ class KernelTest(unittest.TestCase):
     def test_adapters(self) -> None:
         self.run_suites("tests/adapter")
 
+    def test_child_processes(self) -> None:
+        """Under QEMU's emulation of system calls, posix_spawn returns before the child has run its program."""
+        self.run_suites("tests/cli/util")
+
     def test_servers(self) -> None:
         """They use TCP_INFO, which QEMU's emulation of system calls does not pass on in full."""
         self.run_suites("tests/front")
