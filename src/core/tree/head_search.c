@@ -41,13 +41,6 @@ static void begin_second_walk(struct txn *txn, struct slice name)
     begin_walk(txn, name, &extent);
 }
 
-static bool copy_first_page(void *context, struct slice name, const struct record *record)
-{
-    (void)record;
-    store_key_copy(context, name);
-    return false;
-}
-
 // Schedules a search for orphans in each slot that has pages of the extent. A seek skips the slots
 // that have no pages at all.
 static void search_slots_with_pages(struct txn *txn, const struct extent *extent)
@@ -58,7 +51,7 @@ static void search_slots_with_pages(struct txn *txn, const struct extent *extent
     for (uint16_t slot = 0; slot < SLOTS;) {
         struct store_key found = {.length = 0};
         extent_page_name_in(&first, txn->setting.keyspace, extent, slot, 0);
-        txn_scan(txn, store_key_slice(&first), store_key_slice(&end), copy_first_page, &found);
+        txn_scan(txn, store_key_slice(&first), store_key_slice(&end), txn_copy_first_name, &found);
         struct slice page = store_key_slice(&found);
         if (page.length == 0)
             return;

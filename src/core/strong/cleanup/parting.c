@@ -10,13 +10,6 @@ static bool is_parting(const struct keyspace *keyspace)
     return keyspace->together && !keyspace_has_one_primary(keyspace);
 }
 
-static bool take_first(void *context, struct slice name, const struct record *record)
-{
-    (void)record;
-    store_key_copy(context, name);
-    return false;
-}
-
 // Returns whether this node has synced the shard's batches up to `batch`, which is committed.
 static bool sync_locally(const struct storage *storage, struct effects *effects,
                          struct shard *shard, uint64_t batch)
@@ -69,7 +62,7 @@ static void prepare_parting(struct cleanup *cleanup, struct effects *effects, st
     store_key_of(&first, shard->keyspace, RECORD_SYSTEM, 0, slice_of(&tag, 1));
     store_key_of(&end, shard->keyspace, RECORD_SYSTEM, 1, slice_of(NULL, 0));
     if (tail_scan(&cleanup->storage->tail, store_key_slice(&first), store_key_slice(&end),
-                  take_first, &found, STORE_PLAIN) != ERR_OK)
+                  txn_copy_first_name, &found, STORE_PLAIN) != ERR_OK)
         return;
     bool is_blocked = false;
     if (found.length > 0) {
