@@ -19,6 +19,7 @@
     X(PROBE_SHARDS, "probe-shards")       /* a write whose shard has split is looked up */         \
     X(DIVIDE_RECEIPT, "divide-receipt")   /* each part of a split shard keeps the receipt */       \
     X(DRAIN_BATCHES, "drain-batches")     /* a drain waits until the replicas have its batches */  \
+    X(DRAIN_CONFIRM, "drain-confirm")     /* a primary confirms a split only after its drain */    \
     X(SPLIT_LATER, "split-later")         /* a failover splits no shard of a running primary */    \
     X(WATCH_ABSENT, "watch-absent")       /* a watch notices a key that was created and deleted */ \
     X(NO_GAPS, "no-gaps")                 /* a replica applies batches in order */                 \
