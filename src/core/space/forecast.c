@@ -22,6 +22,8 @@ struct candidate {
     // The next part of its transaction, in a ring. A single write and a repeat form a ring of their
     // own. This is NULL if a part is missing.
     struct candidate *next;
+    // The outcome of another part, if only that part's decision has survived the loss of a log.
+    enum outcome sibling;
 };
 
 const struct version *forecast_visible(const struct space *space, const struct version *version)
@@ -143,6 +145,23 @@ static void link_key(struct forecast *forecast, struct forecast_key *key)
     forecast->last = key;
 }
 
+// The missing part of a transaction never arrives if an abandoned log has decided it (rule R32).
+// Each remaining part is then decided alone.
+static enum err link_remainder(struct space *space, const struct forecast_key *missing,
+                               struct candidate *part)
+{
+    struct stamp version = part->write->header.version;
+    struct write_outcome stored = {.outcome = OUTCOME_FINAL};
+    enum err error = ERR_OK;
+    if (missing->final == NULL || stamp_compare(missing->final->header.version, version) != 0)
+        error = outcome_find(space, (struct write_id){missing->name, version}, &stored);
+    if (error == ERR_OK && stored.outcome != OUTCOME_TENTATIVE) {
+        part->sibling = stored.outcome;
+        part->next = part;
+    }
+    return error;
+}
+
 // Connects the parts of the candidate's write, and links their keys, if all of them have arrived.
 // A forged transaction that exceeds the limits counts as incomplete, because it fits into no batch.
 static enum err link_parts(struct space *space, struct forecast *forecast, struct candidate *first)
@@ -165,8 +184,10 @@ static enum err link_parts(struct space *space, struct forecast *forecast, struc
         parts[count++] = part;
         enum err error = load_key(space, forecast, name, &key);
         part = find_candidate(key, first->write->header.version);
-        if (error != ERR_OK || part == NULL || is_repeat(part))
+        if (error != ERR_OK)
             return error;
+        if (part == NULL || is_repeat(part))
+            return link_remainder(space, key, first);
     } while (part != first);
     for (uint32_t i = 0; i < count; i++) {
         parts[i]->next = parts[(i + 1) % count];
@@ -216,6 +237,8 @@ static enum outcome find_outcome(const struct space *space, const struct candida
     }
     if (is_repeat(first))
         return outcome_of(&first->own);
+    if (outcome_is_rejection(first->sibling))
+        return first->sibling;
     if (is_dependent)
         return OUTCOME_DEPENDENT;
     return has_conflict || (has_redundant_delete && has_put) ? OUTCOME_CONFLICT : OUTCOME_FINAL;

@@ -244,6 +244,19 @@ TEST_WITH(test_transaction__a_new_log_ends_the_wait_for_lost_decisions, set_up, 
     assert_string_equal(bench_read_stable(*state, VAN, "d"), "B");
 }
 
+// OTHER has decided the transaction as the primary of a lost log. Only the final value of one of
+// its keys has survived.
+TEST_WITH(test_transaction__a_new_log_decides_the_rest_of_a_partial_decision, set_up, tear_down)
+{
+    struct stamp version = commit(*state, OTHER, "AAA");
+    bench_send(*state, OTHER, PRIMARY);
+    bench_decide(*state, OTHER);
+    send_first_operation(*state, OTHER, PRIMARY);
+    bench_decide(*state, PRIMARY);
+    assert_row(*state, PRIMARY, "AAA-", "AAA-");
+    assert_int_equal(outcome_of(*state, "a", version), OUTCOME_FINAL);
+}
+
 static bool copy_version(void *out, const struct space_version *version)
 {
     *(struct space_version *)out = *version;
