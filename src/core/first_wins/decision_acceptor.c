@@ -84,6 +84,20 @@ bool decision_acceptor_learn(struct gossip *gossip, struct effects *effects,
     return knowledge_contains(&space->known, chosen);
 }
 
+void decision_acceptor_finish_batch(struct gossip *gossip, struct effects *effects,
+                                    struct replica *replica)
+{
+    const struct decision_entry *entry = &replica->decisions->acceptor.entry;
+    struct knowledge missing = {0};
+    enum err error = decision_entry_add_dots(entry, replica->space.id, &missing);
+    uint64_t count = knowledge_dots(&missing);
+    knowledge_subtract(&missing, &replica->space.known);
+    // Only the operations of a chosen entry spread.
+    if (error == ERR_OK && knowledge_dots(&missing) < count)
+        (void)decision_acceptor_learn(gossip, effects, replica, entry, &missing);
+    knowledge_release(&missing);
+}
+
 // Completes an outline from the replica, or else asks for the whole entry and returns false.
 static bool restore_values(struct gossip *gossip, struct effects *effects, struct replica *replica,
                            uint64_t peer, size_t encoded_bytes, struct decision_entry *entry)

@@ -33,4 +33,8 @@ bool decision_acceptor_learn(struct gossip *gossip, struct effects *effects,
                              struct replica *replica, const struct decision_entry *entry,
                              const struct knowledge *chosen);
 
+// Applies the rest of the accepted entry if the replica has any of its operations (rule R32).
+void decision_acceptor_finish_batch(struct gossip *gossip, struct effects *effects,
+                                    struct replica *replica);
+
 #endif

@@ -232,15 +232,8 @@ static bool apply_entry(struct gossip *gossip, struct effects *effects, struct r
 {
     struct decision_entry *entry = &replica->decisions->proposer.entry;
     CHECK(replica->decisions->proposer.phase == DECISION_APPLYING);
-    for (struct cursor in = cursor_of(buf_slice(&entry->operations)); cursor_left(&in) > 0;) {
-        struct operation operation;
-        enum operation_form form;
-        operation_decode(&in, replica->space.id, &operation, &form);
-        CHECK(!in.failed);
-        if (knowledge_add(&entry->earlier, operation.dot) != ERR_OK)
-            return false;
-    }
-    return decision_acceptor_learn(gossip, effects, replica, entry, &entry->earlier);
+    return decision_entry_add_dots(entry, replica->space.id, &entry->earlier) == ERR_OK &&
+           decision_acceptor_learn(gossip, effects, replica, entry, &entry->earlier);
 }
 
 // Expiry markers get a batch of their own, so that no batch has two final puts of one key. Two such

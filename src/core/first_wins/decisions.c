@@ -54,6 +54,7 @@ static bool follow_log(struct gossip *gossip, struct effects *effects, struct re
         bool is_replaced = state->log_epoch != 0 && state->acceptor.is_unreadable;
         if (state->log_epoch != 0 && is_only_copy_damaged(replica))
             space_mark_repaired(&replica->space, effects);
+        decision_acceptor_finish_batch(gossip, effects, replica);
         reset_state(state);
         state->log_epoch = keyspace->log_epoch;
         if (!is_replaced)

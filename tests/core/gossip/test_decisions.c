@@ -431,6 +431,33 @@ TEST_WITH(test_decisions__a_change_of_voters_needs_the_old_majority, set_up, tea
     assert_int_equal(outcome_at(bench, A, write_seat(bench, A, "Bruno", 0)), OUTCOME_FINAL);
 }
 
+// B has accepted the batch, and has received only its first operation when the log is abandoned.
+TEST_WITH(test_decisions__a_new_log_completes_a_partly_applied_batch, set_up, tear_down)
+{
+    struct gossip_bench *bench = *state;
+    bench->lets_pass = passes_first_batch;
+    gossip_bench_isolate(bench, C, true);
+    struct stamp sale = write_seat(bench, A, "Anna", 0);
+    struct slice batch = buf_slice(&log_of(bench, B)->acceptor.entry.operations);
+    struct cursor in = cursor_of(batch);
+    struct operation first;
+    enum operation_form form;
+    operation_decode(&in, GOSSIP_BENCH_SPACE, &first, &form);
+    struct message rumor = {
+        .kind = MESSAGE_RUMOR_OPERATIONS,
+        .rumor_operations = {GOSSIP_BENCH_SPACE,
+                             slice_of(batch.bytes, batch.length - cursor_left(&in))}};
+    gossip_bench_deliver(bench, A, B, &rumor);
+    gossip_bench_run(bench, 100 * MS);
+    assert_int_equal(outcome_at(bench, B, sale), OUTCOME_TENTATIVE);
+    gossip_bench_crash(bench, A, 0);
+    bench->lets_pass = NULL;
+    gossip_bench_primary(bench, C);
+    bench->maps[bench->peers[C].map].optimistic[0].log_epoch++;
+    reconnect(bench, C);
+    assert_int_equal(outcome_at(bench, C, sale), OUTCOME_FINAL);
+}
+
 TEST_WITH(test_decisions__a_new_log_waits_for_all_live_members, set_up, tear_down)
 {
     struct gossip_bench *bench = *state;

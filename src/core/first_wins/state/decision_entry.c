@@ -1,5 +1,6 @@
 #include "core/first_wins/state/decision_entry.h"
 
+#include "base/check.h"
 #include "core/causal/operation.h"
 
 void decision_entry_init(struct decision_entry *entry)
@@ -19,6 +20,21 @@ bool decision_entry_has_voter(const struct decision_entry *entry, uint64_t store
 {
     return store_set_has(&entry->old_voters, store_id) ||
            store_set_has(&entry->new_voters, store_id);
+}
+
+enum err decision_entry_add_dots(const struct decision_entry *entry, uint64_t space,
+                                 struct knowledge *out)
+{
+    enum err error = ERR_OK;
+    for (struct cursor in = cursor_of(buf_slice(&entry->operations));
+         cursor_left(&in) > 0 && error == ERR_OK;) {
+        struct operation operation;
+        enum operation_form form;
+        operation_decode(&in, space, &operation, &form);
+        CHECK(!in.failed);
+        error = knowledge_add(out, operation.dot);
+    }
+    return error;
 }
 
 void decision_entry_encode(struct buf *out, const struct decision_entry *entry)

@@ -22,6 +22,10 @@ void decision_entry_release(struct decision_entry *entry);
 
 bool decision_entry_has_voter(const struct decision_entry *entry, uint64_t store_id);
 
+// Adds the dots of the entry's operations, which belong to the replica `space`, to `out`.
+WARN_UNUSED enum err decision_entry_add_dots(const struct decision_entry *entry, uint64_t space,
+                                             struct knowledge *out);
+
 void decision_entry_encode(struct buf *out, const struct decision_entry *entry);
 // Accepts any bytes. `out` must be initialized, and is empty after an error.
 WARN_UNUSED enum err decision_entry_decode(struct slice bytes, struct decision_entry *out);
