@@ -163,12 +163,16 @@ static void write_everywhere(struct quorum_check *check)
     }
 }
 
-static unsigned count_learners(const struct cluster_map *map)
+// Counts the copies that the live nodes still lack. A learner can take the place of a promoted one.
+static unsigned count_missing_copies(const struct cluster_map *map)
 {
+    node_set live = cluster_map_live(map);
     unsigned count = 0;
     for (unsigned i = 0; i < map->keyspace_count; i++)
-        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
-            count += node_set_count(map->keyspaces[i].sets[j].joining);
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
+            const struct replica_set *set = &map->keyspaces[i].sets[j];
+            count += node_set_count(set->target & live & ~set->in_sync);
+        }
     return count;
 }
 
@@ -180,7 +184,7 @@ static void await_progress(struct quorum_check *check)
     unsigned steps_max = STEPS_MAX;
     for (unsigned step = 0; step < steps_max && quiet_steps < QUIET_STEPS; step++) {
         uint64_t epoch = cluster->newest.epoch;
-        unsigned learners = count_learners(&cluster->newest);
+        unsigned missing = count_missing_copies(&cluster->newest);
         uint64_t fetched_bytes = replica_checks_totals(cluster).fetched_bytes;
         if (cluster->violation != NULL || !must_progress(check))
             return;
@@ -192,7 +196,7 @@ static void await_progress(struct quorum_check *check)
         if (check->error != ERR_OK || epoch != cluster->newest.epoch)
             quiet_steps = 0;
         // A catch-up needs a map for each keyspace that it completes, even an empty one.
-        if (steps_max < COPYING_STEPS_MAX && count_learners(&cluster->newest) < learners)
+        if (steps_max < COPYING_STEPS_MAX && count_missing_copies(&cluster->newest) < missing)
             steps_max += QUIET_STEPS;
         if (steps_max < COPYING_STEPS_MAX &&
             replica_checks_totals(cluster).fetched_bytes > fetched_bytes)
