@@ -40,6 +40,14 @@ void router_look_at_time(struct router *router, uint64_t now_us)
         router->leased_us = held_us > 0 ? held_us : now_us;
 }
 
+void router_set_unheard(struct router *router, node_set unheard, uint64_t now_us)
+{
+    if ((router->unheard & ~unheard) != 0)
+        router->reunited_us = now_us;
+    router->unheard = unheard;
+    router->hears_voters = cluster_map_is_quorum(&router->agreement->map, ~unheard);
+}
+
 // Returns for how long an ordinary change of the map can leave this node without a lease.
 static uint64_t leaseless_max_us(const struct router *router)
 {
@@ -269,12 +277,17 @@ static bool is_cut_off(const struct router *router, const struct relay *relay)
 }
 
 // After a pause or a partition, a node can regain its lease before the members report that they
-// hear it again. Their reports count only after one lease period.
-static bool is_known_unreachable(const struct router *router, node_id member)
+// hear it again. Their reports count only after one lease period. A lease can also return because
+// the voters have changed. The node then hears nobody new, and has no reason to wait.
+static bool is_known_unreachable(const struct router *router, const struct relay *relay,
+                                 node_id member)
 {
     uint64_t lease_us = router->agreement->map.lease_ms * UINT64_C(1000);
+    bool stays_silent = node_set_has(router->unheard, member) &&
+                        router->now_us >= router->reunited_us + lease_us &&
+                        router->now_us >= relay->since_us + CUT_OFF_AFTER_US;
     return node_set_has(router->unreachable, member) &&
-           router->now_us >= router->expired_us + lease_us;
+           (stays_silent || router->now_us >= router->expired_us + lease_us);
 }
 
 bool router_takes_of_peers(const struct request *request)
@@ -407,7 +420,7 @@ void relay_try(struct router *router, struct effects *effects, struct relay *rel
         relay_write_error(relay, ERR_UNAVAILABLE) != ERR_UNKNOWN)
         relay_finish(router, effects, relay,
                      &(struct reply){.error = ERR_UNAVAILABLE, .awaited = set->in_sync});
-    else if ((is_cut_off(router, relay) || is_known_unreachable(router, other)) &&
+    else if ((is_cut_off(router, relay) || is_known_unreachable(router, relay, other)) &&
              relay_write_error(relay, ERR_CUT_OFF) != ERR_UNKNOWN)
         relay_finish_error(router, effects, relay, ERR_CUT_OFF);
     else if (other == NODE_NONE || other == self ||

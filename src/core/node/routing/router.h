@@ -28,9 +28,11 @@ struct router {
     uint64_t leased_us;     // until when this node held a lease, as far as it was looked at
     uint64_t granted_us;    // the latest end of any lease that this node has held
     uint64_t expired_us;    // when this node was last seen past `granted_us`
-    bool hears_voters;      // most of them, lately; the node sets it
+    bool hears_voters;      // most of them, lately
     bool awaits_members;    // it is cut off until absent members return; the node sets it
     node_set unreachable;   // members to which nothing is forwarded; the node sets it
+    node_set unheard;       // members that have been silent for long
+    uint64_t reunited_us;   // when one of them was last heard again
     uint64_t held_until_us; // no write of this node's own clients begins before; the node sets it
     bool is_stopping;       // blocking commands neither begin nor resume
     uint64_t stop_us;       // when `is_stopping` was set
@@ -89,6 +91,9 @@ bool router_has_open_writes(const struct router *router);
 
 // For how long this node has held no lease, if that is long enough to call it cut off; else 0.
 uint64_t router_cut_off_us(const struct router *router);
+
+// Tells the router which members have been silent for long. Call it before each tick.
+void router_set_unheard(struct router *router, node_set unheard, uint64_t now_us);
 
 // Adds the changes that are wished for.
 void router_wants(const struct router *router, struct wants *out);
