@@ -84,6 +84,12 @@ class Seeds(Mixed):
     def test_a_booking_whose_decision_is_hidden_is_not_reported_as_unknown(self) -> None:
         self.run_all(seeds.FAST, 9401600, 9401600, *DEFAULT_SETTINGS)
 
+    def test_a_lease_that_new_voters_renew_delays_no_refusal(self) -> None:
+        self.run_all(seeds.FAST, 9621594, 9621594, *DEFAULT_SETTINGS)
+
+    def test_an_old_lost_answer_does_not_exclude_a_member_from_the_count_of_publish(self) -> None:
+        self.run_all(seeds.FAST, 9621720, 9621720, *DEFAULT_SETTINGS)
+
     def test_an_almost_full_replica_does_not_keep_a_full_one_in_sync(self) -> None:
         self.assert_pass("8750533")
 

@@ -209,6 +209,7 @@ static void take_answer(struct broker *broker, const struct post *post)
         struct query *query = LIST_ITEM(at, struct query, link);
         if (query->id > post->id)
             return;
+        query->responsive |= node_bit(post->from);
         if (query->id != post->id || !node_set_has(query->unconfirmed, post->from))
             continue;
         answer = skip_counts(answer, query->first_item - skipped);
@@ -439,7 +440,7 @@ static bool settle(struct resp *resp, struct query *query)
          awaits_delivery(resp, buf_slice(&query->body), query->deadline_us)) &&
         resp->run_us < deadline_us && !resp_is_cut_off(resp))
         return false;
-    resp->broker->unresponsive |= query->awaited;
+    resp->broker->unresponsive |= query->awaited & ~query->responsive;
     if (query_kind_publishes(query->kind))
         announcements_note_missed(resp, query->unconfirmed);
     query->unconfirmed = 0;

@@ -80,6 +80,7 @@ struct query {
     size_t first_item; // the number of other queries' messages before its own, under this ID
     uint64_t deadline_us;
     node_set awaited;
+    node_set responsive;  // members that have answered this query or a later one
     node_set unconfirmed; // the other members that have not answered, whether awaited or not
     // For each message or channel, the sum of the counts that the nodes reported; owned.
     uint64_t *counts;
