@@ -75,6 +75,7 @@ struct cluster_sim {
     uint64_t round_trip_us;  // besides the delays of the network's faults
     unsigned keyspace_count; // strong ones; 0: only `default`
     unsigned creations_waiting;
+    unsigned background_writes;     // the unanswered writes of the repair check
     struct keyspace_ids two_copies; // those that need them; see commit_check.h
     unsigned miss_one_in;      // so often a read of a data store misses the page cache; 0: never
     bool has_harsh_cache;      // see store_sim.h

@@ -3,11 +3,20 @@
 #include "sim/runs/replica_checks.h"
 
 enum { WRITE_GAP_US = 25 * 1000, LINK_US = WRITE_GAP_US, POLL_US = 1000 * 1000, POLLS_MAX = 30 };
+// Slow disks and a small memory account would otherwise leave a backlog for the later checks.
+enum { WRITES_WAITING_MAX = 64 };
 
 struct background_writer {
     struct cluster_sim *cluster;
     uint64_t event;
 };
+
+static void on_background_write(void *context, const struct reply *reply)
+{
+    struct cluster_sim *cluster = context;
+    (void)reply;
+    cluster->background_writes--;
+}
 
 static void write_again(void *context, void *argument)
 {
@@ -15,7 +24,10 @@ static void write_again(void *context, void *argument)
     struct timeline *timeline = writer->cluster->timeline;
     const struct request request = {
         .kind = REQUEST_PUT, .key = slice_of_text("repair"), .item.ttl_ms = 100};
-    cluster_sim_request(writer->cluster->nodes, &request, host_ignore_reply, NULL);
+    if (writer->cluster->background_writes < WRITES_WAITING_MAX) {
+        writer->cluster->background_writes++;
+        cluster_sim_request(writer->cluster->nodes, &request, on_background_write, writer->cluster);
+    }
     writer->event = timeline_add(timeline, timeline_now_us(timeline) + WRITE_GAP_US, write_again,
                                  writer, argument);
 }
