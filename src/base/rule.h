@@ -111,7 +111,7 @@
     X(ABANDON_REMOVED, "abandon-removed") /* no repair waits for a removed dead member */          \
     X(DOUBT_UNHEARING, "doubt-unhearing") /* no map waits for an answer over a broken link */      \
     X(FOLLOW_MAPS, "follow-maps")         /* a removed node learns who the members are */          \
-    X(KEEP_CONTACT, "keep-contact")       /* a change of voters is no loss of contact */           \
+    X(KEEP_CONTACT, "keep-contact")       /* a change of voters is no change of contact */         \
     X(KEEP_UNREAD, "keep-unread")         /* a failed store removes no optimistic key */           \
     X(RESTORE_UNDONE, "restore-undone")   /* an unchecked source deletes only on trial */          \
     X(SHOW_LOST, "show-lost") /* FLUSHDB does not hide a placeholder that awaits repair */         \

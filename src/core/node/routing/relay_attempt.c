@@ -285,7 +285,7 @@ static bool is_known_unreachable(const struct router *router, const struct relay
     uint64_t lease_us = router->agreement->map.lease_ms * UINT64_C(1000);
     bool stays_silent = node_set_has(router->unheard, member) &&
                         router->now_us >= router->reunited_us + lease_us &&
-                        router->now_us >= relay->since_us + CUT_OFF_AFTER_US;
+                        router->now_us >= relay->since_us + CUT_OFF_AFTER_US && RULE(KEEP_CONTACT);
     return node_set_has(router->unreachable, member) &&
            (stays_silent || router->now_us >= router->expired_us + lease_us);
 }
