@@ -64,8 +64,10 @@ static struct key_field field_of(const struct json_parser *parser, const struct 
     field.role = key_role_of(field.name);
     if (member->first_byte == '{' || member->first_byte == '[')
         field.type = KEY_FIELD_JSON;
-    if (member->first_byte == 'n')
-        field = (struct key_field){.name = field.name, .role = field.role, .type = KEY_FIELD_NULL};
+    if (member->first_byte == 'n') {
+        field.type = KEY_FIELD_NULL;
+        field.content.length = 0;
+    }
     return field;
 }
 

@@ -239,7 +239,7 @@ static void append_change(struct buf *out, const struct plan *plan)
 static void append_moves(struct buf *out, const struct plan *plan)
 {
     uint64_t all = (uint64_t)plan->map->keyspace_count * SLOTS;
-    unsigned percent = (unsigned)(plan->dry_run.moves * 100 / all);
+    unsigned percent = all == 0 ? 0 : (unsigned)(plan->dry_run.moves * 100 / all);
     if (plan->dry_run.moves == 0)
         buf_append_format(out, " No data has to move.");
     else if (plan->change.kind == CHANGE_REGROUP)
