@@ -54,7 +54,7 @@ static enum err malformed(struct json_parser *parser, const char *expected)
 
 static struct slice text_between(const struct json_parser *parser, size_t from, size_t to)
 {
-    return slice_of(to > from ? parser->text.bytes + from : NULL, to - from);
+    return to > from ? slice_of(parser->text.bytes + from, to - from) : slice_of(NULL, 0);
 }
 
 static struct key_field field_of(const struct json_parser *parser, const struct member *member)
@@ -64,10 +64,8 @@ static struct key_field field_of(const struct json_parser *parser, const struct 
     field.role = key_role_of(field.name);
     if (member->first_byte == '{' || member->first_byte == '[')
         field.type = KEY_FIELD_JSON;
-    if (member->first_byte == 'n') {
-        field.type = KEY_FIELD_NULL;
-        field.content.length = 0;
-    }
+    if (member->first_byte == 'n')
+        field = (struct key_field){.name = field.name, .role = field.role, .type = KEY_FIELD_NULL};
     return field;
 }
 
