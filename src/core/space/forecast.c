@@ -61,18 +61,26 @@ static struct candidate *find_candidate(const struct forecast_key *key, struct s
     return NULL;
 }
 
+// The key's final value proves the outcome of its write even without an outcome record.
+static enum err find_stored_outcome(struct space *space, const struct forecast_key *key,
+                                    struct stamp version, enum outcome *out)
+{
+    struct write_outcome stored = {.outcome = OUTCOME_FINAL};
+    enum err error = ERR_OK;
+    if (key->final == NULL || stamp_compare(key->final->header.version, version) != 0)
+        error = outcome_find(space, (struct write_id){key->name, version}, &stored);
+    *out = stored.outcome;
+    return error;
+}
+
 static enum err find_dependency(struct space *space, const struct candidate *of,
                                 struct stamp version, bool may_be_forgotten, struct dependency *out)
 {
-    const struct version *final = of->key->final;
     const struct candidate *other = find_candidate(of->key, version);
-    struct write_outcome stored;
     *out = (struct dependency){other != of ? other : NULL, OUTCOME_FINAL};
-    if (out->candidate != NULL || stamp_is_zero(version) ||
-        (final != NULL && stamp_compare(final->header.version, version) == 0))
+    if (out->candidate != NULL || stamp_is_zero(version))
         return ERR_OK;
-    enum err error = outcome_find(space, (struct write_id){of->key->name, version}, &stored);
-    out->stored = stored.outcome;
+    enum err error = find_stored_outcome(space, of->key, version, &out->stored);
     if (error == ERR_OK && out->stored == OUTCOME_TENTATIVE && may_be_forgotten)
         error = outcome_check_forgotten(space, version, &out->stored);
     return error;
@@ -150,13 +158,10 @@ static void link_key(struct forecast *forecast, struct forecast_key *key)
 static enum err link_remainder(struct space *space, const struct forecast_key *missing,
                                struct candidate *part)
 {
-    struct stamp version = part->write->header.version;
-    struct write_outcome stored = {.outcome = OUTCOME_FINAL};
-    enum err error = ERR_OK;
-    if (missing->final == NULL || stamp_compare(missing->final->header.version, version) != 0)
-        error = outcome_find(space, (struct write_id){missing->name, version}, &stored);
-    if (error == ERR_OK && stored.outcome != OUTCOME_TENTATIVE) {
-        part->sibling = stored.outcome;
+    enum outcome outcome;
+    enum err error = find_stored_outcome(space, missing, part->write->header.version, &outcome);
+    if (error == ERR_OK && outcome != OUTCOME_TENTATIVE) {
+        part->sibling = outcome;
         part->next = part;
     }
     return error;
