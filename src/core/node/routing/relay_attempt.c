@@ -43,7 +43,7 @@ void router_look_at_time(struct router *router, uint64_t now_us)
 void router_set_unheard(struct router *router, node_set unheard, uint64_t now_us)
 {
     if ((router->unheard & ~unheard) != 0)
-        router->reunited_us = now_us;
+        router->recovered_us = now_us;
     router->unheard = unheard;
     router->hears_voters = cluster_map_is_quorum(&router->agreement->map, ~unheard);
 }
@@ -277,14 +277,15 @@ static bool is_cut_off(const struct router *router, const struct relay *relay)
 }
 
 // After a pause or a partition, a node can regain its lease before the members report that they
-// hear it again. Their reports count only after one lease period. A lease can also return because
-// the voters have changed. The node then hears nobody new, and has no reason to wait.
+// hear it again. Their reports count only after one lease period. A change of the voters can
+// also renew the lease. That delay is skipped if the member is still silent and no connection to
+// another member has recovered during the last lease period.
 static bool is_known_unreachable(const struct router *router, const struct relay *relay,
                                  node_id member)
 {
     uint64_t lease_us = router->agreement->map.lease_ms * UINT64_C(1000);
     bool stays_silent = node_set_has(router->unheard, member) &&
-                        router->now_us >= router->reunited_us + lease_us &&
+                        router->now_us >= router->recovered_us + lease_us &&
                         router->now_us >= relay->since_us + CUT_OFF_AFTER_US && RULE(KEEP_CONTACT);
     return node_set_has(router->unreachable, member) &&
            (stays_silent || router->now_us >= router->expired_us + lease_us);

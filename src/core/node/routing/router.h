@@ -31,8 +31,8 @@ struct router {
     bool hears_voters;      // most of them, lately
     bool awaits_members;    // it is cut off until absent members return; the node sets it
     node_set unreachable;   // members to which nothing is forwarded; the node sets it
-    node_set unheard;       // members that have been silent for long
-    uint64_t reunited_us;   // when one of them was last heard again
+    node_set unheard;       // the members from which no message has arrived recently
+    uint64_t recovered_us;  // when a member last left `unheard`
     uint64_t held_until_us; // no write of this node's own clients begins before; the node sets it
     bool is_stopping;       // blocking commands neither begin nor resume
     uint64_t stop_us;       // when `is_stopping` was set
@@ -92,7 +92,7 @@ bool router_has_open_writes(const struct router *router);
 // For how long this node has held no lease, if that is long enough to call it cut off; else 0.
 uint64_t router_cut_off_us(const struct router *router);
 
-// Tells the router which members have been silent for long. Call it before each tick.
+// Records the members from which no message has arrived recently. Call it before each tick.
 void router_set_unheard(struct router *router, node_set unheard, uint64_t now_us);
 
 // Adds the changes that are wished for.
