@@ -49,19 +49,20 @@ void coordinator_release(struct coordinator *coordinator)
 static void note_fall(struct coordinator *coordinator, const struct cluster_map *map, node_id id,
                       uint64_t now_us)
 {
-    struct backoff *hold = &coordinator->holds[id];
     enum down_reason reason = cluster_map_node(map, id)->down_reason;
     enum unfit_cause cause = reason == DOWN_CANNOT_REPLICATE ? UNFIT_CANNOT_REPLICATE
                              : reason == DOWN_STUCK          ? UNFIT_STUCK
                                                              : UNFIT_SILENT;
+    struct backoff *hold = &coordinator->holds[id].by_cause[cause];
     backoff_begin(hold, cause, now_us);
     // A first silence costs no delay. The delays scale with the lease.
     bool has_delay = cause != UNFIT_SILENT || hold->relapses > 0;
     hold->until_us = now_us + (has_delay ? cluster_map_paced_us(map, hold->until_us - now_us) : 0);
+    coordinator->holds[id].until_us = hold->until_us;
     // The writes may now need a member that is only waiting for the end of its delay.
     bool needs_others = policy_lacks_replicas(map);
     for (node_id other = 1; other <= NODES_MAX && needs_others; other++)
-        if (other != id && !backoff_has_ended(&coordinator->holds[other], now_us))
+        if (other != id && now_us < coordinator->holds[other].until_us)
             coordinator->holds[other].until_us = coordinator->down_us[other];
 }
 
@@ -81,7 +82,7 @@ static void see_member(struct coordinator *coordinator, const struct map_node *n
     if (!same_store || seen->incarnation != node->incarnation)
         stuck_reports_forget(&coordinator->stuck, node->id);
     if (!same_store) {
-        coordinator->holds[node->id] = (struct backoff){0};
+        coordinator->holds[node->id] = (struct member_hold){0};
         coordinator->lapsed[node->id] = 0;
     }
     *seen = (struct member_seen){.store_id = node->store_id,
@@ -133,7 +134,7 @@ void coordinator_on_heard(struct coordinator *coordinator, node_id member)
 // A crash says nothing about the member's links, so it does not prolong the delay of note_fall.
 void coordinator_on_exited(struct coordinator *coordinator, node_id member)
 {
-    coordinator->holds[member] = (struct backoff){0};
+    coordinator->holds[member] = (struct member_hold){0};
 }
 
 void coordinator_on_lapsed(struct coordinator *coordinator, node_id voter, node_set lapsed,
@@ -346,7 +347,7 @@ static bool is_back(const struct coordinator *coordinator, const struct agreemen
                     node_id id, uint64_t now_us)
 {
     // The primaries need time for a map that removes the member from the in-sync sets.
-    const struct backoff *hold = &coordinator->holds[id];
+    const struct member_hold *hold = &coordinator->holds[id];
     uint64_t shrink_us = hold->until_us > coordinator->down_us[id]
                              ? SHRINK_PHASES * round_timer_phase_us(&agreement->rounds)
                              : 0;

@@ -25,6 +25,12 @@ struct member_seen {
     uint64_t since_us; // that the map names it so, as far as this coordinator saw
 };
 
+// How long a member stays down. A delay grows only when its own cause returns.
+struct member_hold {
+    uint64_t until_us;
+    struct backoff by_cause[UNFIT_CAUSE_COUNT];
+};
+
 struct coordinator {
     struct wants wants;  // gathered in this epoch
     uint64_t wants_hash; // of their bytes
@@ -43,7 +49,7 @@ struct coordinator {
     struct wants_fate due;                  // what is to be done about silent and returning members
     uint64_t due_us;                        // since when; 0: nothing is
     uint64_t down_us[NODES_MAX + 1];        // since when a member is down; 0: it is not
-    struct backoff holds[NODES_MAX + 1];    // who fell often stays down for a while
+    struct member_hold holds[NODES_MAX + 1];
     struct stuck_reports stuck;
     struct space_shortages shortages; // as they were last reported
     node_set retained;                // see struct wants

@@ -301,6 +301,27 @@ TEST_WITH(test_failure_detection__who_falls_often_stays_down_longer, open_bench,
     assert_int_equal(time_down(bench, 5), 0);
 }
 
+// Marks member 5 as down, lets it return, and returns its delay in milliseconds.
+static uint64_t time_down_for(struct bench *bench, enum down_reason reason)
+{
+    node_of(bench, 5)->down_reason = reason;
+    learn_state(bench, 5, NODE_DOWN);
+    uint64_t down_ms = time_down(bench, 5);
+    learn_state(bench, 5, NODE_UP);
+    return down_ms;
+}
+
+TEST_WITH(test_failure_detection__a_delay_grows_only_when_its_own_cause_returns, open_bench,
+          close_bench)
+{
+    struct bench *bench = *state;
+    for (unsigned silence = 0; silence < 3; silence++)
+        (void)time_down_for(bench, DOWN_SILENT);
+    assert_in_range(time_down_for(bench, DOWN_CANNOT_REPLICATE), 15000, 20000);
+    (void)time_down_for(bench, DOWN_SILENT);
+    assert_in_range(time_down_for(bench, DOWN_CANNOT_REPLICATE), 30000, 35000);
+}
+
 // What voters reported in earlier epochs is no word on a process that this epoch is the first to
 // name: it had no time to ask.
 TEST_WITH(test_failure_detection__old_reports_do_not_take_down_who_is_newly_named, open_bench,
