@@ -40,6 +40,9 @@ class Seeds(Mixed):
     def test_the_backlog_of_an_outage_drains_through_a_tiny_tail(self) -> None:
         self.assert_pass("31604")
 
+    def test_a_keyspace_without_its_replicas_does_not_block_another(self) -> None:
+        self.assert_pass("561965932")
+
     def test_a_script_waits_for_a_catch_up_that_still_copies(self) -> None:
         self.assert_pass("830319")
 

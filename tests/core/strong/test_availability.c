@@ -19,6 +19,39 @@ TEST(test_availability__a_write_needs_min_in_sync_replicas_and_a_read_does_not)
     bench_free(bench);
 }
 
+// P is the primary of all slots. Its follower is B for KEY, and Q for the other slots.
+static void map_two_followers(struct strong_bench *bench, node_set live)
+{
+    static struct replica_set slots[SLOTS];
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        node_id follower = slot == slot_of_key(slice_of_text(KEY)) ? B : Q;
+        slots[slot] = bench_set(node_bit(P) | node_bit(follower), 0, 0, P);
+    }
+    bench_make_whole_map(bench, live, &slots[0]);
+    map_keyspace_intern(&bench->map.keyspaces[0], slots);
+    for (node_id id = node_set_first(live); id != NODE_NONE; id = node_set_after(live, id))
+        bench_tell(bench, id);
+    bench_run(bench);
+}
+
+TEST(test_availability__a_shard_that_cannot_commit_does_not_block_other_shards)
+{
+    enum { TAIL_BYTES = 4096 };
+    static char value[TAIL_BYTES + 1];
+    struct strong_bench *bench = bench_new(J);
+    memset(value, 'v', TAIL_BYTES);
+    bench->min_in_sync = 2;
+    map_two_followers(bench, EVERYONE);
+    bench->nodes[P]->strong.local.memory->shares[SHARE_TAIL] = TAIL_BYTES;
+    bench->cut[P] = node_bit(B);
+    (void)bench_put(bench, P, KEY, value);
+    map_two_followers(bench, EVERYONE & ~node_bit(B));
+    assert_true(bench->nodes[P]->strong.storage.tail.bytes > TAIL_BYTES);
+    assert_int_equal(scenario_result(bench, bench_put(bench, P, ONE, "1")), ERR_OK);
+    assert_int_equal(scenario_result(bench, bench_put(bench, P, OTHER, "1")), ERR_UNAVAILABLE);
+    bench_free(bench);
+}
+
 // The write is applied, but a success would promise two copies (rule 27).
 TEST(test_availability__a_retry_below_min_in_sync_has_an_unknown_outcome)
 {

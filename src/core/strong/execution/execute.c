@@ -13,7 +13,7 @@
 
 // New writes wait while the uncommitted records (the tail) of their shard have this size.
 #define SHARD_BYTES_MAX (16u << 20)
-// This part of SHARE_TAIL is available to a node's own shards, whatever other primaries send.
+// This part of SHARE_TAIL is available to a node's own shards, whatever the others hold.
 #define RESERVED_TAIL_DIVISOR 32
 // Clients free memory outside the node's steps, so the requests that wait for it are polled.
 #define MEMORY_POLL_US 1000
@@ -185,13 +185,13 @@ static enum outcome run_on_primary(const struct call *call)
 }
 
 // Returns the size of the tail that counts against new writes. A busy primary refills the tails of
-// its followers with each commit, so their own writes would never find room (rule 16).
+// its followers with each commit, and a shard that awaits a down replica keeps its records until
+// that replica returns. Neither may take all the room from the node's other shards (rule 16).
 static size_t counted_tail_bytes(const struct execution *execution)
 {
     const struct tail *tail = &execution->storage->tail;
-    bool has_reserve =
-        tail->primary_bytes < share_of(execution, SHARE_TAIL) / RESERVED_TAIL_DIVISOR;
-    return tail->bytes - (has_reserve ? tail->follower_bytes : 0);
+    bool has_reserve = tail->own_bytes < share_of(execution, SHARE_TAIL) / RESERVED_TAIL_DIVISOR;
+    return tail->bytes - (has_reserve ? tail->other_bytes : 0);
 }
 
 // Returns ERR_OK if the shard can take another transaction now, ERR_UNAVAILABLE if it cannot commit
