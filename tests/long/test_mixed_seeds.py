@@ -60,6 +60,9 @@ class Seeds(Mixed):
     def test_a_voter_that_no_quorum_hears_causes_no_series_of_maps(self) -> None:
         self.run_all(seeds.FAST, 8301554, 8301554, *DEFAULT_SETTINGS)
 
+    def test_a_removal_beside_members_without_a_zone_keeps_the_minimum(self) -> None:
+        self.run_all(seeds.FAST, 9701115, 9701115, *DEFAULT_SETTINGS)
+
     def test_a_pop_does_not_return_while_its_pipeline_waits_for_another_shard(self) -> None:
         self.run_all(seeds.FAST, 8801703, 8801703, *DEFAULT_SETTINGS)
 

@@ -22,7 +22,8 @@ static bool is_replicated(const struct cluster_map *map, const struct map_keyspa
     for (unsigned i = 0; i < keyspace->set_count; i++) {
         const struct replica_set *set = &keyspace->sets[i];
         node_set home = (set->target & ~set->stand_ins) | set->replaced;
-        if (node_set_count(home & ~drilled) < COPIES)
+        // Without a drill, a home is this small only until a new member has announced its zone.
+        if ((home & drilled) != 0 && node_set_count(home & ~drilled) < COPIES)
             return false;
     }
     return true;

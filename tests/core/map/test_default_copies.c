@@ -118,6 +118,22 @@ TEST_WITH(test_default_copies__a_drill_lowers_the_minimum_only_in_its_shards, ma
     }
 }
 
+TEST_WITH(test_default_copies__a_member_that_awaits_its_zone_counts, map_walk_open, map_walk_close)
+{
+    struct map_walk *walk = *state;
+    begin(walk, 2, LEVEL_0_8);
+    struct want_admit newcomer = map_walk_admit(FIXTURE_STORE_ID(3), 1);
+    newcomer.level = LEVEL_0_8;
+    snprintf(walk->map.nodes[0].zone, sizeof walk->map.nodes[0].zone, "a");
+    snprintf(walk->map.nodes[1].zone, sizeof walk->map.nodes[1].zone, "b");
+    create(walk, 2);
+    assert_true(map_walk_join(walk, &newcomer));
+    assert_true(cluster_map_node(&walk->map, 3)->awaits_zone);
+    assert_true(map_walk_change(walk, &(struct change){.kind = CHANGE_REMOVE, .node = 2}));
+    settle(walk);
+    assert_int_equal(walk->map.keyspaces[walk->map.keyspace_count - 1].keyspace.min_in_sync, 2);
+}
+
 TEST_WITH(test_default_copies__a_failure_that_stops_writes_is_repaired_at_once, map_walk_open,
           map_walk_close)
 {
