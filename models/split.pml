@@ -12,7 +12,7 @@
 //     the split from draining or dropping it.
 //
 // Lost batches only delay a split, because the drain waits for the follower (rule 34). The failure
-// of a third node does not affect it either, because a failover splits no running primary's shard,
+// of a third node does not affect it either, because no request splits a shard in a failover,
 // and a primary that has released its epoch for one still drains before it confirms a split.
 //
 // Each mutant removes one clause:

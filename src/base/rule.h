@@ -20,7 +20,7 @@
     X(DIVIDE_RECEIPT, "divide-receipt")   /* each part of a split shard keeps the receipt */       \
     X(DRAIN_BATCHES, "drain-batches")     /* a drain waits until the replicas have its batches */  \
     X(DRAIN_CONFIRM, "drain-confirm")     /* a primary confirms a split only after its drain */    \
-    X(SPLIT_LATER, "split-later")         /* a failover splits no shard of a running primary */    \
+    X(SPLIT_LATER, "split-later")         /* no request splits a shard during a failover */        \
     X(WATCH_ABSENT, "watch-absent")       /* a watch notices a key that was created and deleted */ \
     X(NO_GAPS, "no-gaps")                 /* a replica applies batches in order */                 \
     X(COMMIT_BY_BATCH, "commit-by-batch") /* a commit does not cover later batches */              \

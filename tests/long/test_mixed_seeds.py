@@ -43,6 +43,9 @@ class Seeds(Mixed):
     def test_a_keyspace_without_its_replicas_does_not_block_another(self) -> None:
         self.assert_pass("561965932")
 
+    def test_a_shard_does_not_split_before_the_takeover_of_its_restarted_primary(self) -> None:
+        self.assert_pass("946382024")
+
     def test_a_script_waits_for_a_catch_up_that_still_copies(self) -> None:
         self.assert_pass("830319")
 

@@ -509,18 +509,26 @@ static bool postpones_split(struct coordinator *coordinator, const struct cluste
 }
 
 // Computes the next map, and returns false if nothing changes. A failover does not wait for a
-// drain, so it leaves out the requests that would split the shard of a running primary (rule 72).
-// The members repeat them in the next epoch.
+// drain, and a failed primary cannot drain, so such a map leaves out the requests that would split
+// a shard (rule 72). The members repeat them in the next epoch.
 static bool compute_next_map(const struct cluster_map *map, struct wants *wants,
                              struct cluster_map *next)
 {
     if (!next_map_compute(map, wants, next))
         return false;
-    if (wants->fate.down == 0 || map_step_split_primaries(map, next) == 0 || !RULE(SPLIT_LATER))
+    bool skips_drain = wants->fate.down != 0 && map_step_split_primaries(map, next) != 0;
+    if (!(skips_drain || map_step_splits_before_takeover(map, next)) || !RULE(SPLIT_LATER))
         return true;
+    struct cluster_map reduced;
+    cluster_map_init(&reduced);
     wants->change_count = wants->part_count = wants->promote_count = 0;
+    bool has_changed = next_map_compute(map, wants, &reduced);
+    // The admission of a suspect can depend on one of the requests, such as a removal.
+    if (!has_changed && !skips_drain)
+        return true;
     cluster_map_release(next);
-    return next_map_compute(map, wants, next);
+    *next = reduced;
+    return has_changed;
 }
 
 static void look_for_next(struct coordinator *coordinator, struct agreement *agreement,

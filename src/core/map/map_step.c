@@ -269,7 +269,7 @@ static node_set split_primaries(const struct map_keyspace *before, const struct 
     return primaries;
 }
 
-node_set map_step_split_primaries(const struct cluster_map *base, const struct cluster_map *next)
+static node_set all_split_primaries(const struct cluster_map *base, const struct cluster_map *next)
 {
     node_set primaries = 0;
     for (unsigned i = 0; i < base->keyspace_count; i++) {
@@ -278,5 +278,16 @@ node_set map_step_split_primaries(const struct cluster_map *base, const struct c
         if (after != NULL)
             primaries |= split_primaries(before, after);
     }
-    return primaries & cluster_map_live(next) & ~restarted(base, next);
+    return primaries;
+}
+
+node_set map_step_split_primaries(const struct cluster_map *base, const struct cluster_map *next)
+{
+    return all_split_primaries(base, next) & cluster_map_live(next) & ~restarted(base, next);
+}
+
+bool map_step_splits_before_takeover(const struct cluster_map *base, const struct cluster_map *next)
+{
+    node_set lost = cluster_map_in_state(next, NODE_DOWN) | restarted(base, next);
+    return (lost & cluster_map_live(base)) != 0 && (all_split_primaries(base, next) & lost) != 0;
 }

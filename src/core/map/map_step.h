@@ -36,4 +36,9 @@ node_set map_step_relied_on(const struct cluster_map *base, const struct cluster
 // writes, which may use several of the new shards (rule 72).
 node_set map_step_split_primaries(const struct cluster_map *base, const struct cluster_map *next);
 
+// Returns whether the step splits a shard whose primary it also marks as down or as restarted. The
+// replicas of that shard may have different batches until the next takeover.
+bool map_step_splits_before_takeover(const struct cluster_map *base,
+                                     const struct cluster_map *next);
+
 #endif

@@ -157,32 +157,62 @@ TEST_WITH(test_coordinator__a_split_waits_for_at_most_two_leases, open_bench, cl
     assert_true(proposes(bench));
 }
 
-static bool splits_in_a_failover(void)
+// Returns whether the map that records the failure of `id` also splits the shard of wish_split.
+static bool splits_beside(const struct wants *failure, node_id id)
 {
-    static struct wants wants;
     struct cluster_map proposed;
     void *state;
     (void)open_bench(&state);
     struct bench *bench = state;
     struct agreement *agreement = &bench->voter.agreement;
     wish_split(bench);
-    wants_clear(&wants);
-    wants.stopping = node_bit(3);
-    wish(bench, &wants);
+    wish(bench, failure);
     tick(bench, LONE_START_US);
     cluster_map_init(&proposed);
     assert_int_equal(cluster_map_decode(buf_slice(&agreement->value), &proposed), ERR_OK);
-    assert_int_equal(cluster_map_in_state(&proposed, NODE_DOWN), node_bit(3));
+    const struct map_node *node = cluster_map_node(&proposed, id);
+    assert_true(node->state == NODE_DOWN ||
+                node->incarnation != cluster_map_node(&agreement->map, id)->incarnation);
     bool splits = proposed.keyspaces[0].set_count > 1;
     cluster_map_release(&proposed);
     (void)close_bench(&state);
     return splits;
 }
 
+static bool splits_beside_a_stop(node_id id)
+{
+    static struct wants wants;
+    wants_clear(&wants);
+    wants.stopping = node_bit(id);
+    return splits_beside(&wants, id);
+}
+
+static bool splits_in_a_failover(void)
+{
+    return splits_beside_a_stop(3);
+}
+
 TEST_WITH(test_coordinator__a_failover_splits_no_shard_of_a_running_primary, NULL, broken_rule_mend)
 {
     assert_false(splits_in_a_failover());
     broken_rule_goes_wrong(RULE_SPLIT_LATER, splits_in_a_failover);
+}
+
+static bool splits_beside_a_restart(void)
+{
+    static struct wants wants;
+    wants_clear(&wants);
+    wants_add_admit(&wants, &(struct want_admit){.store_id = FIXTURE_STORE_ID(2),
+                                                 .incarnation = 2,
+                                                 .level = LEVEL_OLDEST});
+    return splits_beside(&wants, 2);
+}
+
+TEST_WITH(test_coordinator__a_shard_does_not_split_before_a_takeover, NULL, broken_rule_mend)
+{
+    assert_false(splits_beside_a_stop(2));
+    assert_false(splits_beside_a_restart());
+    broken_rule_goes_wrong(RULE_SPLIT_LATER, splits_beside_a_restart);
 }
 
 // The leader brings in sync who should be, unasked; another voter does not.
