@@ -157,8 +157,8 @@ TEST_WITH(test_coordinator__a_split_waits_for_at_most_two_leases, open_bench, cl
     assert_true(proposes(bench));
 }
 
-// Returns whether the map that records the failure of `id` also splits the shard of wish_split.
-static bool splits_beside(const struct wants *failure, node_id id)
+// Returns whether the map that records `failure` also splits the shard of wish_split.
+static bool splits_beside(const struct wants *failure)
 {
     struct cluster_map proposed;
     void *state;
@@ -170,9 +170,12 @@ static bool splits_beside(const struct wants *failure, node_id id)
     tick(bench, LONE_START_US);
     cluster_map_init(&proposed);
     assert_int_equal(cluster_map_decode(buf_slice(&agreement->value), &proposed), ERR_OK);
-    const struct map_node *node = cluster_map_node(&proposed, id);
-    assert_true(node->state == NODE_DOWN ||
-                node->incarnation != cluster_map_node(&agreement->map, id)->incarnation);
+    assert_int_equal(cluster_map_in_state(&proposed, NODE_DOWN), failure->stopping);
+    for (unsigned i = 0; i < failure->admit_count; i++) {
+        const struct want_admit *admit = &failure->admits[i];
+        assert_int_equal(cluster_map_node_of_store(&proposed, admit->store_id)->incarnation,
+                         admit->incarnation);
+    }
     bool splits = proposed.keyspaces[0].set_count > 1;
     cluster_map_release(&proposed);
     (void)close_bench(&state);
@@ -184,7 +187,7 @@ static bool splits_beside_a_stop(node_id id)
     static struct wants wants;
     wants_clear(&wants);
     wants.stopping = node_bit(id);
-    return splits_beside(&wants, id);
+    return splits_beside(&wants);
 }
 
 static bool splits_in_a_failover(void)
@@ -205,7 +208,7 @@ static bool splits_beside_a_restart(void)
     wants_add_admit(&wants, &(struct want_admit){.store_id = FIXTURE_STORE_ID(2),
                                                  .incarnation = 2,
                                                  .level = LEVEL_OLDEST});
-    return splits_beside(&wants, 2);
+    return splits_beside(&wants);
 }
 
 TEST_WITH(test_coordinator__a_shard_does_not_split_before_a_takeover, NULL, broken_rule_mend)
