@@ -85,7 +85,7 @@ struct sim_node {
     uint64_t starts;
     uint64_t traced_events; // of its damage and repairs, since its start
     bool lacks_votes;       // an old copy of its stores was restored, and it has not served since
-    struct store_position rolled_back_from; // the highest position that a rollback destroyed
+    struct store_position rolled_back_from; // of its data store before the last rollback
     bool roams;       // a roaming peer: it is in no map, and at times starts at another address
     bool unreachable; // nobody can connect to it
     bool was_there;   // it has learned a map: from then on its stores must let it start

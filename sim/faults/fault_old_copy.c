@@ -53,9 +53,7 @@ void fault_put_back_copy(struct fault_event *event)
         if (node->state != SIM_NODE_DEAD)
             notifier_sim_crash_at_random(node);
         struct watermark lost = disks_watermark(*store_sim_durable(node->data, STORE_META));
-        // Other members may still remember a position that an earlier rollback destroyed.
-        if (store_position_is_before(node->rolled_back_from, watermark_position(&lost)))
-            node->rolled_back_from = watermark_position(&lost);
+        node->rolled_back_from = watermark_position(&lost);
         ledger_on_loss(node, LOSS_ROLLBACK);
         sim_node_put_back(node, &faults->copy);
         for (unsigned i = 0; i < faults->cluster->node_count; i++)

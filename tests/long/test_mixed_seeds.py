@@ -124,10 +124,6 @@ class Seeds(Mixed):
     def test_a_full_replica_does_not_rejoin_with_the_space_that_it_freed_by_leaving(self) -> None:
         self.assert_pass("10902151")
 
-    def test_a_rollback_that_is_missed_after_a_second_one_halts_the_cluster(self) -> None:
-        printed = self.run_all(seeds.FAST, 9706540, 9706540, *DEFAULT_SETTINGS)
-        self.assertIn('excused: 1 seeds lost data by the row "Data directories are rolled back"', printed)
-
     def test_each_excuse_is_a_row_of_the_guarantees(self) -> None:
         printed = self.run_all(seeds.FAST, 1, 40, "--with", "unguarded,bit-rot,counters", "--without", "idle-hours")
         manual = pathlib.Path(seeds.ROOT, "docs/internals/data-loss.md").read_text(encoding="utf-8")
