@@ -2,12 +2,14 @@
 //
 // Node 0 replicates one write to the nodes 1 and 2. All three are killed at any time, and any one
 // returns with a disk from before the write. Any in-sync node then takes over. No node may serve
-// reads without the write if it was acknowledged.
+// reads without the write if it was acknowledged. If the rollback check detects the rollback, the
+// node may restart again before its admission, and then get no answer from the nodes that know.
 //
 // Each mutant removes one clause:
 //  - serve-at-once: A restarted node serves reads only after it has batch 1 of a takeover.
 //  - follower-at-once: That also applies to followers.
 //  - commit-unmarked: The store batch that records a commit also saves the watermarks.
+//  - save-rollback: A node that learns of its missing write saves that fact.
 //
 // Each witness shows that an event is reachable:
 //  - undetected: The saved watermarks alone miss the rollback.
@@ -60,6 +62,8 @@ inline replicate(n)
 init
 {
     byte node;
+    bool is_suspect;
+    bool has_saved_rollback;
 
     do
     :: choose(node); replicate(node)
@@ -70,7 +74,15 @@ init
     stored = stored & ~BIT(node);
     tail = tail & ~BIT(node);
     heard[node] = 0;
-    in_sync = in_sync & ~(BIT(node) & (heard[0] | heard[1] | heard[2]));
+    is_suspect = HAS(heard[0] | heard[1] | heard[2], node);
+#ifndef MUTANT_SAVE_ROLLBACK
+    has_saved_rollback = is_suspect;
+#endif
+    if
+    :: is_suspect = has_saved_rollback // the node restarts again
+    :: skip
+    fi;
+    in_sync = in_sync & ~(is_suspect -> BIT(node) : 0);
     choose(primary);
     resends = (tail & in_sync) != 0;
 #ifdef WITNESS_UNDETECTED

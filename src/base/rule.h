@@ -41,7 +41,8 @@
     X(PREFIX_SWEPT, "prefix-swept") /* a prefix reaches as far as the deletes swept from it */     \
     X(READY_OPTIMISTIC, "ready-optimistic") /* a ready member has the optimistic keyspaces */      \
     X(CLEAR_DELETED, "clear-deleted")       /* what deleted keyspaces leave is removed */          \
-    X(KNOWN_DATA, "known-data") /* an older copy claims no data that others know it lacks */       \
+    X(KNOWN_DATA, "known-data")       /* an older copy claims no data that others know it lacks */ \
+    X(SAVE_ROLLBACK, "save-rollback") /* a node remembers its missing writes across restarts */    \
     X(AWAIT_TAKEOVER, "await-takeover") /* a restarted node serves reads only after a takeover */  \
     X(KNOWN_VOTES, "known-votes")       /* nor votes where it may have voted before */             \
     X(EXIT_INCARNATION, "exit-incarnation") /* an exit notice applies to one process */            \

@@ -87,6 +87,9 @@ class Seeds(Mixed):
     def test_a_rolled_back_voter_that_has_missed_its_admission_needs_all_other_voters(self) -> None:
         self.run_all(seeds.FAST, 9400268, 9400268, *DEFAULT_SETTINGS)
 
+    def test_a_node_that_restarts_before_its_admission_remembers_its_rollback(self) -> None:
+        self.run_all(seeds.FAST, 9706540, 9706540, *DEFAULT_SETTINGS)
+
     def test_a_node_with_pops_once_redelivers_nothing_during_an_upgrade(self) -> None:
         self.assert_pass("9410380")
 

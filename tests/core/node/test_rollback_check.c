@@ -100,6 +100,45 @@ TEST_WITH(test_rollback_check__an_older_copy_answers_with_what_the_others_know, 
     (void)broken_rule_goes_wrong(RULE_KNOWN_DATA, an_old_copy_is_not_repaired);
 }
 
+// Only node 1 knows that node 3 lacks a write. It tells node 3, and both are killed before a map
+// admits node 3.
+static bool a_restart_hides_a_detected_rollback(void)
+{
+    struct node_bench *bench = node_bench_new(3);
+    put_ok(bench, 1, "old");
+    copy_out(bench, 3);
+    node_bench_kill(bench, 2);
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    put_ok(bench, 1, "new");
+    bench->lost_kind = MESSAGE_PREPARE;
+    put_back(bench, 3);
+    node_bench_run(bench, 500 * BENCH_MS);
+    node_bench_kill(bench, 1);
+    node_bench_kill(bench, 3);
+    bench->lost_kind = MESSAGE_KIND_COUNT;
+    node_bench_start(bench, 2);
+    node_bench_start(bench, 3);
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    bool is_hidden = node_bench_status(bench, 3).serving;
+    node_bench_start(bench, 1);
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    if (!is_hidden) {
+        assert_true(reads(bench, 3, "new"));
+        // The rollback no longer counts against the node once it has been admitted.
+        node_bench_kill(bench, 3);
+        node_bench_start(bench, 3);
+        assert_true(stays_in_sync(bench, 3));
+    }
+    node_bench_free(bench);
+    return is_hidden;
+}
+
+TEST_WITH(test_rollback_check__a_detected_rollback_outlasts_a_restart, NULL, release_copies)
+{
+    assert_false(a_restart_hides_a_detected_rollback());
+    broken_rule_goes_wrong(RULE_SAVE_ROLLBACK, a_restart_hides_a_detected_rollback);
+}
+
 // Its next incarnation is the one that the map names already.
 TEST_WITH(test_rollback_check__two_starts_from_one_copy_are_two_processes, NULL, release_copies)
 {

@@ -12,22 +12,39 @@ enum {
     ELSEWHERE_US = 300 * 1000
 };
 
-void rollback_check_init(struct rollback_check *check, enum claim claim, bool trusts,
-                         struct agreement *agreement, const struct watermark *own)
-{
-    *check = (struct rollback_check){.own = *own, .trusts = trusts, .claim = claim};
-    check->own.epoch = agreement->kept_epoch;
-    check->asks = agreement_self(agreement) != NODE_NONE && !agreement_is_named(agreement) &&
-                  !agreement->roams;
-    check->ended = !check->asks;
-    if (check->asks)
-        agreement_doubt(agreement);
-}
-
 void rollback_check_doubt_data(struct rollback_check *check, enum claim claim)
 {
     if (claim_is_intact(check->claim))
         check->claim = check->trusts ? CLAIM_TRUSTED : claim;
+}
+
+// Compares this node's watermark (its last durable write and epoch) with the one that a member
+// remembers for it. Missing writes indicate an older copy of the data directory, unless the store
+// has already reported a power failure.
+static void judge(struct rollback_check *check, const struct watermark *heard)
+{
+    bool lacks_data = watermark_lacks_data(&check->own, heard) && claim_is_intact(check->claim);
+    check->is_old_copy |= lacks_data || heard->epoch > check->own.epoch;
+    if (heard->epoch > check->heard_epoch)
+        check->heard_epoch = heard->epoch;
+    if (lacks_data && RULE(KNOWN_DATA))
+        rollback_check_doubt_data(check, CLAIM_SUSPECT);
+}
+
+void rollback_check_init(struct rollback_check *check, enum claim claim, bool trusts,
+                         struct agreement *agreement, struct watermarks *watermarks)
+{
+    *check = (struct rollback_check){
+        .watermarks = watermarks, .own = watermarks->own, .trusts = trusts, .claim = claim};
+    check->own.epoch = agreement->kept_epoch;
+    check->asks = agreement_self(agreement) != NODE_NONE && !agreement_is_named(agreement) &&
+                  !agreement->roams;
+    check->ended = !check->asks;
+    if (!check->asks)
+        return;
+    agreement_doubt(agreement);
+    if (RULE(SAVE_ROLLBACK))
+        judge(check, &watermarks->missing);
 }
 
 static node_set others_of(const struct agreement *agreement, node_set nodes)
@@ -129,19 +146,6 @@ void rollback_check_answer(const struct watermarks *watermarks, const struct agr
     effects_send(effects, from->store_id, 0, &past);
 }
 
-// Compares this node's watermark (its last durable write and epoch) with the one that a member
-// remembers for it. Missing writes indicate an older copy of the data directory, unless the store
-// has already reported a power failure.
-static void judge(struct rollback_check *check, const struct watermark *heard)
-{
-    bool lacks_data = watermark_lacks_data(&check->own, heard) && claim_is_intact(check->claim);
-    check->is_old_copy |= lacks_data || heard->epoch > check->own.epoch;
-    if (heard->epoch > check->heard_epoch)
-        check->heard_epoch = heard->epoch;
-    if (lacks_data && RULE(KNOWN_DATA))
-        rollback_check_doubt_data(check, CLAIM_SUSPECT);
-}
-
 void rollback_check_on_past(struct rollback_check *check, struct agreement *agreement,
                             struct effects *effects, node_id from, const struct message *message)
 {
@@ -154,9 +158,12 @@ void rollback_check_on_past(struct rollback_check *check, struct agreement *agre
     // epoch that this process has stored, which says nothing about the directory at startup.
     bool may_be_admitted = !check->asks && message->epoch > agreement->map.epoch;
     enum claim claim = check->claim;
-    judge(check, &(struct watermark){.incarnation = past->incarnation,
-                                     .token = past->token,
-                                     .epoch = may_be_admitted ? 0 : past->kept});
+    struct watermark heard = {.incarnation = past->incarnation,
+                              .token = past->token,
+                              .epoch = may_be_admitted ? 0 : past->kept};
+    judge(check, &heard);
+    if (check->claim != claim)
+        watermarks_save_missing(check->watermarks, effects, &heard);
     // A request to be admitted with complete data cannot be withdrawn, except by a new incarnation.
     if (!check->asks && check->claim != claim)
         repeat(check, agreement, effects, agreement->identity.incarnation);

@@ -19,6 +19,8 @@
 //     therefore belongs to another process started from the same copy.
 //  2. The check ends only when a majority of the voters, including this node, has replied. The
 //     process keeps asking the remaining members until a cluster map admits it.
+//  3. A reply that shows missing data is stored. It still counts if the node restarts before its
+//     admission, when the member that sent it may be unreachable.
 //
 // The check cannot detect the loss of writes or votes that only unreachable members know about.
 // rollback_halt.h handles that case when those members return.
@@ -30,7 +32,8 @@
 #include "core/node/rollback/watermark.h"
 
 struct rollback_check {
-    bool asks;            // the rollback check is in progress
+    struct watermarks *watermarks; // borrowed
+    bool asks;                     // the rollback check is in progress
     bool ended;           // this process has been admitted, or no rollback check was needed
     bool trusts;          // an operator has declared the store trustworthy (--trust-store)
     enum claim claim;     // what this node reports about its data when it asks to be admitted
@@ -43,10 +46,10 @@ struct rollback_check {
     bool is_old_copy;
 };
 
-// `own` is this node's last durable position, as loaded from the data store. The rollback check
-// runs only if the cluster map on disk lists this node as a member.
+// `watermarks` must be as loaded from the data store. The rollback check runs only if the cluster
+// map on disk lists this node as a member.
 void rollback_check_init(struct rollback_check *check, enum claim claim, bool trusts,
-                         struct agreement *agreement, const struct watermark *own);
+                         struct agreement *agreement, struct watermarks *watermarks);
 
 // Advances the rollback check. The JOIN message serves as the query: each member answers it with
 // the sender's last reported durable position (watermark). `has_moved` is true if the cluster map

@@ -10,6 +10,11 @@ static struct slice store_key_of_watermarks(void)
     return slice_of_text("reach");
 }
 
+static struct slice store_key_of_missing(void)
+{
+    return slice_of_text("missing-writes");
+}
+
 bool watermark_lacks_data(const struct watermark *own, const struct watermark *heard)
 {
     return store_position_is_before(watermark_position(own), watermark_position(heard));
@@ -86,6 +91,52 @@ struct watermark watermarks_of(const struct watermarks *watermarks, const struct
 
 // --- persistence
 
+static void encode_watermark(struct buf *out, const struct watermark *watermark)
+{
+    buf_append_varint(out, watermark->incarnation);
+    buf_append_varint(out, watermark->token);
+    buf_append_varint(out, watermark->epoch);
+}
+
+static void decode_watermark(struct cursor *in, struct watermark *out)
+{
+    out->incarnation = cursor_varint(in);
+    out->token = cursor_varint(in);
+    out->epoch = cursor_varint(in);
+}
+
+void watermarks_save_missing(struct watermarks *watermarks, struct effects *effects,
+                             const struct watermark *heard)
+{
+    struct buf bytes;
+    buf_init(&bytes, WATERMARK_BYTES_MAX);
+    encode_watermark(&bytes, heard);
+    effects_put(effects, EFFECT_DATA, STORE_META, store_key_of_missing(), buf_slice(&bytes));
+    buf_release(&bytes);
+    watermarks->missing = *heard;
+}
+
+static void remove_missing_if_passed(struct watermarks *watermarks, struct effects *effects)
+{
+    if (watermarks->missing.incarnation == 0 ||
+        watermark_lacks_data(&watermarks->own, &watermarks->missing))
+        return;
+    effects_remove(effects, EFFECT_DATA, STORE_META, store_key_of_missing());
+    watermarks->missing = (struct watermark){0};
+}
+
+static struct watermark load_missing(const struct store *data)
+{
+    struct slice bytes;
+    struct watermark missing;
+    if (data->ops->get(data->self, STORE_META, store_key_of_missing(), &bytes, STORE_PLAIN) !=
+        ERR_OK)
+        return (struct watermark){0};
+    struct cursor in = cursor_of(bytes);
+    decode_watermark(&in, &missing);
+    return cursor_finish(&in) == ERR_OK ? missing : (struct watermark){0};
+}
+
 void watermarks_write(struct watermarks *watermarks, struct effects *effects)
 {
     struct buf bytes;
@@ -100,12 +151,11 @@ void watermarks_write(struct watermarks *watermarks, struct effects *effects)
             continue;
         buf_append_u8(&bytes, id);
         buf_append_u64_be(&bytes, watermarks->store_ids[id]);
-        buf_append_varint(&bytes, watermarks->of[id].incarnation);
-        buf_append_varint(&bytes, watermarks->of[id].token);
-        buf_append_varint(&bytes, watermarks->of[id].epoch);
+        encode_watermark(&bytes, &watermarks->of[id]);
     }
     effects_put(effects, EFFECT_DATA, STORE_META, store_key_of_watermarks(), buf_slice(&bytes));
     buf_release(&bytes);
+    remove_missing_if_passed(watermarks, effects);
     watermarks->changed = false;
     watermarks->written_us = effects->now_us;
 }
@@ -127,9 +177,7 @@ static enum err decode(struct slice bytes, struct watermarks *out)
             return ERR_INVALID;
         out->store_ids[id] = cursor_u64_be(&in);
         in.failed |= out->store_ids[id] == 0;
-        out->of[id].incarnation = cursor_varint(&in);
-        out->of[id].token = cursor_varint(&in);
-        out->of[id].epoch = cursor_varint(&in);
+        decode_watermark(&in, &out->of[id]);
     }
     return cursor_finish(&in);
 }
@@ -142,4 +190,5 @@ void watermarks_init(struct watermarks *watermarks, const struct store *data)
             ERR_OK &&
         decode(bytes, watermarks) != ERR_OK)
         *watermarks = (struct watermarks){0};
+    watermarks->missing = load_missing(data);
 }

@@ -15,6 +15,8 @@
 //  2. The node's own watermark advances only while the cluster map lists this process as the
 //     member. Until then the watermark keeps the value from the store, across any number of
 //     restarts.
+//  3. A node that has learned of a rollback of its own store persists the watermark that proved it,
+//     until its own watermark has passed that one.
 //
 // rollback_check.h uses the watermarks to detect a rollback.
 #ifndef BRUSIO_CORE_NODE_ROLLBACK_WATERMARK_H
@@ -33,6 +35,7 @@ struct watermark {
 
 struct watermarks {
     struct watermark own;              // this node's watermark, as last loaded or written
+    struct watermark missing;          // what this node had reported before a rollback, or zeros
     uint64_t store_ids[NODES_MAX + 1]; // 0 if no message has arrived from this node id
     struct watermark of[NODES_MAX + 1];
     bool changed; // the watermarks have changed since they were last persisted
@@ -64,6 +67,10 @@ void watermarks_on_map(struct watermarks *watermarks, const struct effects *effe
 // then report `token` as this node's watermark.
 void watermarks_on_durable(const struct watermarks *watermarks, struct effects *effects,
                            uint64_t token);
+
+// Persists `heard`, a watermark that this node once reported and that its store no longer reaches.
+void watermarks_save_missing(struct watermarks *watermarks, struct effects *effects,
+                             const struct watermark *heard);
 
 // Records the durable position (watermark) that member `from` reports in a message. The sender must
 // be the member's current process, as listed in the cluster map.
