@@ -8,7 +8,7 @@ import cluster
 import daemons
 
 FIND_SECONDS = 40
-LINES_MAX = 45  # for a node that has started once or twice
+LINES_MAX = 40  # after the cluster has formed, for a node that has restarted at most once
 LINES_PER_FURTHER_START = 22
 
 
@@ -47,11 +47,21 @@ class Equals(Movers):
 
 
 class AddressesTest(cluster.ClusterTest):
+    formation_logs: dict[int, str]
+
     def begin(self, nodes: int) -> Movers:
         movers = Movers(nodes, "--durability", "interval", lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [movers]
         self.addCleanup(movers.end)
-        return movers.start()
+        movers.start()
+        # The cluster forms with a short lease, so on a busy machine its nodes go down and come back meanwhile.
+        self.formation_logs = {node: movers.log(node) for node in movers.numbers()}
+        return movers
+
+    def expect_short_log(self, movers: Movers, node: int) -> None:
+        log = movers.log(node).removeprefix(self.formation_logs.get(node, ""))
+        further_starts = max(0, log.count("opening the store") - 1)
+        self.assertLess(len(log.splitlines()), LINES_MAX + further_starts * LINES_PER_FURTHER_START, log)
 
     def start_anew(self, movers: Movers) -> None:
         for node in movers.numbers():
@@ -65,9 +75,7 @@ class AddressesTest(cluster.ClusterTest):
                 for node in movers.client(1).ask("GET", "/v1/nodes").json()["nodes"]}
         self.assertEqual(told, {node: movers.address(node, movers.peer_port(node)) for node in movers.numbers()})
         for node in movers.numbers():
-            log = movers.log(node)
-            further_starts = max(0, log.count("opening the store") - 2)
-            self.assertLess(len(log.splitlines()), LINES_MAX + further_starts * LINES_PER_FURTHER_START, log)
+            self.expect_short_log(movers, node)
 
     def test_addresses_that_went_round(self) -> None:
         """As containers get theirs in the order of their start; nobody is told of any."""
@@ -112,7 +120,7 @@ class AddressesTest(cluster.ClusterTest):
         for node in (2, 3):
             cluster.wait_for(f"node {node} names the copy", lambda node=node: "this node is running at 127.0.0.1" in
                              movers.log(node))
-            self.assertLess(len(movers.log(node).splitlines()), LINES_MAX, movers.log(node))
+            self.expect_short_log(movers, node)
         self.assertEqual(movers.processes[3].wait(cluster.DEADLINE_SECONDS), 1)
 
     def test_one_that_moved_alone(self) -> None:
@@ -153,6 +161,7 @@ class AddressesTest(cluster.ClusterTest):
         self.assertFalse(equals.serves(1))
         equals.spawn(3)
         equals.await_serving(1, 2, 3)
+        equals.settle()
         self.assertEqual(len(self.one_cluster(equals)), 1)
         self.expect_values({"before": "the loss"}, equals)
         self.assertIn("if the data disk is just not mounted, stop this node now", equals.log(1))
