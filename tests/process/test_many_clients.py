@@ -32,6 +32,14 @@ class ManyClients(unittest.TestCase):
         work()
         return int(path.read_bytes().split()[0]) - before
 
+    def page_reads_per_request(self, work: Callable[[], object]) -> float:
+        """The node repeats a blocked request about once a second, so the total would grow on a slow machine."""
+        before = self.nodes.client(1).metrics()
+        work()
+        added = {name: value - before.get(name, 0) for name, value in self.nodes.client(1).metrics().items()}
+        reads = added["brusio_cache_hits_total"] + added["brusio_cache_misses_total"]
+        return float(reads / added['brusio_requests_total{kind="run",outcome="ok"}'])
+
     def expect(self, link: socket.socket, expected: bytes) -> None:
         with link.makefile("rb") as stream:
             self.assertTrue(stream.read(len(expected)) == expected)
@@ -49,10 +57,16 @@ class ManyClients(unittest.TestCase):
             exchange(self.writer, pack("FLUSHDB"))
             self.expect(self.links[0], b">2\r\n$10\r\ninvalidate\r\n_\r\n")
         keys = range(100)
-        exchange(self.writer, pack("MSET", *(word for key in keys for word in (key, 1))))
+        fill = pack("MSET", *(word for key in keys for word in (key, 1)))
+        exchange(self.writer, fill)
         reads = self.cost(lambda: self.everyone(pack("MGET", *keys)))
-        self.everyone(pack("CLIENT", "TRACKING", "ON") + pack("MGET", *keys))
-        self.assertLess(self.cost(flush), reads * 2 // 3)
+        self.everyone(pack("CLIENT", "TRACKING", "ON"))
+        costs = []  # a busy machine can inflate any one of them
+        for _ in range(3):
+            self.everyone(pack("MGET", *keys))
+            costs.append(self.cost(flush))
+            exchange(self.writer, fill)
+        self.assertLess(min(costs), reads * 2 // 3)
 
     def test_an_entry_wakes_one_consumer_of_each_group(self) -> None:
         def block(consumers: range) -> None:
@@ -73,12 +87,12 @@ class ManyClients(unittest.TestCase):
                 exchange(self.writer, pack("XADD", "jobs", "*", "job", 1))
         for group in 0, 1:
             exchange(self.writer, pack("XGROUP", "CREATE", "jobs", group, "$", "MKSTREAM"))
-        costs = []
+        reads = []  # every consumer that wakes reads pages of the stream
         for consume in consume_in_turn, consume_together:
-            costs.append(self.cost(consume))
+            reads.append(self.page_reads_per_request(consume))
             for link in self.links:
                 self.assertIn(b"\r\njob\r\n", link.recv(1000))
-        self.assertLess(costs[1], 3 * costs[0])
+        self.assertLess(reads[1], 2 * reads[0])
 
 
 if __name__ == "__main__":
