@@ -52,6 +52,24 @@ TEST(test_availability__a_shard_that_cannot_commit_does_not_block_other_shards)
     bench_free(bench);
 }
 
+TEST(test_availability__a_shard_gets_its_turn_while_another_keeps_the_tail_full)
+{
+    enum { TAIL_BYTES = 4096, STEP_US = SECOND_US / 10 };
+    static char value[TAIL_BYTES + 1];
+    struct strong_bench *bench = bench_new(J);
+    memset(value, 'v', TAIL_BYTES);
+    map_two_followers(bench, EVERYONE);
+    bench->nodes[P]->strong.local.memory->shares[SHARE_TAIL] = TAIL_BYTES;
+    bench->cut[P] = node_bit(B);
+    (void)bench_put(bench, P, KEY, value);
+    uint64_t put = bench_put(bench, P, ONE, "1");
+    bench_live(bench, 10, STEP_US);
+    assert_false(bench_answer(bench, put)->given);
+    bench_live(bench, 20, STEP_US);
+    assert_int_equal(bench_error(bench, put), ERR_OK);
+    bench_free(bench);
+}
+
 // The write is applied, but a success would promise two copies (rule 27).
 TEST(test_availability__a_retry_below_min_in_sync_has_an_unknown_outcome)
 {

@@ -15,6 +15,8 @@
 #define SHARD_BYTES_MAX (16u << 20)
 // This part of SHARE_TAIL is available to a node's own shards, whatever the others hold.
 #define RESERVED_TAIL_DIVISOR 32
+// After this wait, an idle shard's write may exceed SHARE_TAIL. Its gateway waits five seconds.
+#define PASSED_OVER_US (2 * 1000 * 1000)
 // Clients free memory outside the node's steps, so the requests that wait for it are polled.
 #define MEMORY_POLL_US 1000
 // They wait for at most this many of the longest turns, which is less than their gateways do.
@@ -194,6 +196,15 @@ static size_t counted_tail_bytes(const struct execution *execution)
     return tail->bytes - (has_reserve ? tail->other_bytes : 0);
 }
 
+// Returns whether the request's shard has stood still while other shards kept the tail full (rule
+// 16). Writes wait longer while their shard commits, so an overloaded shard's writes are always the
+// oldest, and the writes of every other shard would time out behind them.
+static bool is_passed_over(const struct call *call)
+{
+    return call->waited_us >= PASSED_OVER_US && call->shard->queue.bytes == 0 &&
+           call->effects->now_us >= call->shard->committed_us + PASSED_OVER_US;
+}
+
 // Returns ERR_OK if the shard can take another transaction now, ERR_UNAVAILABLE if it cannot commit
 // until a replica returns, and ERR_BUSY otherwise.
 static enum err check_capacity(const struct call *call)
@@ -213,7 +224,7 @@ static enum err check_capacity(const struct call *call)
     if (call->request->kind == REQUEST_POP_SETTLEMENT)
         return ERR_OK;
     // Other writes have taken the room that a confirmed command had when it was offered.
-    size_t factor = call->has_kept_turn ? 2 : 1;
+    size_t factor = call->has_kept_turn || is_passed_over(call) ? 2 : 1;
     bool is_full =
         LIMIT_REACHED(SHARD_BYTES, waiting_bytes / factor, SHARD_BYTES_MAX) ||
         counted_tail_bytes(call->execution) / factor >= share_of(call->execution, SHARE_TAIL);
