@@ -1,5 +1,6 @@
 // What a primary does when replicas are too few, stuck or full, and when its own store fails.
 
+#include "broken_rule.h"
 #include "scenario.h"
 #include "testing.h"
 
@@ -52,7 +53,7 @@ TEST(test_availability__a_shard_that_cannot_commit_does_not_block_other_shards)
     bench_free(bench);
 }
 
-TEST(test_availability__a_shard_gets_its_turn_while_another_keeps_the_tail_full)
+static bool a_full_tail_starves_an_idle_shard(void)
 {
     enum { TAIL_BYTES = 4096, STEP_US = SECOND_US / 10 };
     static char value[TAIL_BYTES + 1];
@@ -66,8 +67,16 @@ TEST(test_availability__a_shard_gets_its_turn_while_another_keeps_the_tail_full)
     bench_live(bench, 10, STEP_US);
     assert_false(bench_answer(bench, put)->given);
     bench_live(bench, 20, STEP_US);
-    assert_int_equal(bench_error(bench, put), ERR_OK);
+    bool is_starved = !bench_answer(bench, put)->given || bench_error(bench, put) != ERR_OK;
     bench_free(bench);
+    return is_starved;
+}
+
+TEST_WITH(test_availability__a_shard_gets_its_turn_while_another_keeps_the_tail_full, NULL,
+          broken_rule_mend)
+{
+    assert_false(a_full_tail_starves_an_idle_shard());
+    broken_rule_goes_wrong(RULE_ADMIT_IDLE, a_full_tail_starves_an_idle_shard);
 }
 
 // The write is applied, but a success would promise two copies (rule 27).

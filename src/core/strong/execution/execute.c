@@ -202,7 +202,7 @@ static size_t counted_tail_bytes(const struct execution *execution)
 static bool is_passed_over(const struct call *call)
 {
     return call->waited_us >= PASSED_OVER_US && call->shard->queue.bytes == 0 &&
-           call->effects->now_us >= call->shard->committed_us + PASSED_OVER_US;
+           call->effects->now_us >= call->shard->committed_us + PASSED_OVER_US && RULE(ADMIT_IDLE);
 }
 
 // Returns ERR_OK if the shard can take another transaction now, ERR_UNAVAILABLE if it cannot commit
