@@ -11,6 +11,7 @@
 #include "sim/cluster/environment.h"
 #include "sim/cluster/notifier_sim.h"
 #include "sim/faults/faults.h"
+#include "sim/runs/replica_checks.h"
 #include "sim/runs/scripted_run.h"
 
 #include <inttypes.h>
@@ -20,6 +21,8 @@ enum {
     // The bound, besides the leases of each fault (docs/start/guarantees.md).
     ROUND_TRIPS_MAX = 40,
     FSYNCS_MAX = 50,
+    ROUND_TRIPS_PER_RANGE = 3,
+    MINORITY_KEY_BYTES = 32,
     MINORITY_STEP_US = 250 * 1000,
     HUNG_US = 3600u * 1000 * 1000 / 2,
     SLOTS_WRITTEN = 3,
@@ -44,6 +47,7 @@ struct minority_run {
     unsigned write_count;
     unsigned waiting;
     uint64_t written_us[SLOTS_WRITTEN]; // when a write to the slot last succeeded
+    uint64_t excused_us[SLOTS_WRITTEN]; // of the slot's pause since then
     uint64_t longest_pause_us;
     unsigned ready_steps[CLUSTER_SIM_NODES_MAX]; // in a row, while the node had no slot
 };
@@ -151,18 +155,29 @@ static struct sim_node *any_healthy_node(struct minority_run *run)
 
 // --- clients
 
+static struct slice minority_key(char text[static MINORITY_KEY_BYTES], unsigned number)
+{
+    snprintf(text, MINORITY_KEY_BYTES, "{minority-%u}%u", number % SLOTS_WRITTEN, number);
+    return slice_of_text(text);
+}
+
 static void send_minority_request(struct minority_run *run, enum request_kind kind, unsigned number,
                                   host_reply *on_reply)
 {
     static const uint8_t value[MINORITY_VALUE_BYTES];
-    char key[32];
-    snprintf(key, sizeof key, "{minority-%u}%u", number % SLOTS_WRITTEN, number);
+    char key[MINORITY_KEY_BYTES];
     const struct request request = {
         .kind = kind,
-        .key = slice_of_text(key),
+        .key = minority_key(key, number),
         .value = slice_of(value, kind == REQUEST_PUT ? MINORITY_VALUE_BYTES : 0)};
     run->waiting++;
     cluster_sim_request(any_healthy_node(run), &request, on_reply, &run->writes[number]);
+}
+
+static void end_pause(struct minority_run *run, unsigned index)
+{
+    run->written_us[index] = scripted_run_now_us(&run->script);
+    run->excused_us[index] = 0;
 }
 
 static void on_minority_written(void *context, const struct reply *reply)
@@ -172,7 +187,7 @@ static void on_minority_written(void *context, const struct reply *reply)
     run->waiting--;
     write->is_acknowledged = reply->error == ERR_OK;
     if (write->is_acknowledged)
-        run->written_us[(write - run->writes) % SLOTS_WRITTEN] = scripted_run_now_us(&run->script);
+        end_pause(run, (unsigned)(write - run->writes) % SLOTS_WRITTEN);
 }
 
 static void on_minority_read(void *context, const struct reply *reply)
@@ -249,6 +264,25 @@ static uint64_t queueing_us(const struct cluster_sim *cluster)
     return OPERATIONS * (cluster->round_trip_us + cluster->sync.us_max);
 }
 
+// If the restarted node has missed writes, a slot can have too few replicas until that node has
+// caught up (rule 27). The bound covers that time with ranges of their real size. With smaller
+// ones, each step of the wait is excused, up to the time that all ranges of a store take.
+static void excuse_small_ranges(struct minority_run *run, unsigned index)
+{
+    const struct cluster_sim *cluster = run->script.cluster;
+    const struct cluster_map *map = cluster_sim_map(cluster);
+    char key[MINORITY_KEY_BYTES];
+    const struct replica_set *set =
+        map_keyspace_slot(&map->keyspaces[0], slot_of_key(minority_key(key, index)));
+    if (cluster_map_has_min_in_sync(map, &map->keyspaces[0].keyspace, set) ||
+        (set->joining & cluster_map_live(map)) == 0)
+        return;
+    uint64_t range_us = ROUND_TRIPS_PER_RANGE * cluster->round_trip_us + cluster->sync.us_max;
+    if (run->excused_us[index] + MINORITY_STEP_US <=
+        replica_checks_count_ranges(cluster) * range_us)
+        run->excused_us[index] += MINORITY_STEP_US;
+}
+
 // Writes for `duration_us`, and then until a write to each slot has succeeded.
 static void minority_write_for(struct minority_run *run, uint64_t pause_us_max,
                                uint64_t duration_us)
@@ -259,7 +293,7 @@ static void minority_write_for(struct minority_run *run, uint64_t pause_us_max,
     uint64_t oldest_us = now_us;
     pause_us_max += queueing_us(cluster);
     for (unsigned i = 0; i < SLOTS_WRITTEN; i++)
-        run->written_us[i] = now_us;
+        end_pause(run, i);
     while (oldest_us < end_us && cluster->violation == NULL) {
         for (unsigned i = 0; i < SLOTS_WRITTEN; i++) {
             CHECK(run->write_count < MINORITY_WRITES_MAX);
@@ -269,13 +303,15 @@ static void minority_write_for(struct minority_run *run, uint64_t pause_us_max,
         step(run);
         check_readiness(run);
         oldest_us = now_us = scripted_run_now_us(&run->script);
-        for (unsigned i = 0; i < SLOTS_WRITTEN; i++)
+        for (unsigned i = 0; i < SLOTS_WRITTEN; i++) {
             oldest_us = run->written_us[i] < oldest_us ? run->written_us[i] : oldest_us;
+            excuse_small_ranges(run, i);
+            if (now_us - run->written_us[i] > pause_us_max + run->excused_us[i])
+                cluster_sim_violation(cluster, "writes pause for more than %" PRIu64 " ms",
+                                      (pause_us_max + run->excused_us[i]) / 1000);
+        }
         if (now_us - oldest_us > run->longest_pause_us)
             run->longest_pause_us = now_us - oldest_us;
-        if (now_us - oldest_us > pause_us_max)
-            cluster_sim_violation(cluster, "writes pause for more than %" PRIu64 " ms",
-                                  pause_us_max / 1000);
     }
 }
 

@@ -184,8 +184,7 @@ static const struct sim_node *find_scrubbing(const struct cluster_sim *cluster)
     return NULL;
 }
 
-// A repair takes round trips for each range, and some seeds shrink a range to a single record.
-static size_t count_ranges(const struct cluster_sim *cluster)
+size_t replica_checks_count_ranges(const struct cluster_sim *cluster)
 {
     size_t records = 0;
     for (unsigned i = 0; i < cluster->node_count; i++) {
@@ -225,8 +224,8 @@ void replica_checks_scrub(struct cluster_sim *cluster)
     uint64_t comparing_us =
         (uint64_t)2 * cluster->keyspace_count * cluster->node_count * cluster->round_trip_us;
     size_t attempts_per_range = 1 + 2 * cluster->round_trip_us / PAUSE_US;
-    size_t attempts_max = count_ranges(cluster) * attempts_per_range + comparing_us / PAUSE_US +
-                          (size_t)3 * ATTEMPTS_MAX;
+    size_t attempts_max = replica_checks_count_ranges(cluster) * attempts_per_range +
+                          comparing_us / PAUSE_US + (size_t)3 * ATTEMPTS_MAX;
     for (unsigned i = 0; i < cluster->node_count; i++)
         if (cluster->nodes[i].host != NULL && host_scrub(cluster->nodes[i].host) == ERR_OK)
             node = &cluster->nodes[i];

@@ -17,6 +17,11 @@ struct replica_totals {
 // Adds up the counters of the nodes that are up. A restart resets a node's counters.
 struct replica_totals replica_checks_totals(const struct cluster_sim *cluster);
 
+// A repair or a catch-up takes round trips for each range, and some seeds shrink a range to a
+// single record. Returns the number of ranges in the largest store, or 0 if they have their real
+// size.
+size_t replica_checks_count_ranges(const struct cluster_sim *cluster);
+
 // Scrubs the stores of all members that are up, and returns when that and the repairs have ended.
 void replica_checks_scrub(struct cluster_sim *cluster);
 

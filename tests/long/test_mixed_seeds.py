@@ -111,6 +111,10 @@ class Seeds(Mixed):
     def test_a_change_is_not_starved_by_the_promotions_of_a_distant_voter(self) -> None:
         self.assert_pass("298241282")
 
+    def test_writes_resume_when_a_restarted_node_has_caught_up_during_a_partition(self) -> None:
+        self.assert_pass("596493161")
+        self.run_all(seeds.FAST, 596493161, 596493161, "--without", "range-items")
+
     def test_a_shrink_is_not_starved_by_promotions(self) -> None:
         self.run_all(seeds.FAST, 720038, 720038, "--with", "fsync-us=450000,round-trip-us=290000,minority=8",
                      "--without", "idle-hours")
