@@ -23,6 +23,7 @@
     X(SPLIT_LATER, "split-later")         /* no request splits a shard during a failover */        \
     X(WATCH_ABSENT, "watch-absent")       /* a watch notices a key that was created and deleted */ \
     X(ADMIT_IDLE, "admit-idle")           /* a full tail does not starve an idle shard */          \
+    X(REWRITE_TAIL, "rewrite-tail")       /* the tail restores its damaged stored records */       \
     X(NO_GAPS, "no-gaps")                 /* a replica applies batches in order */                 \
     X(COMMIT_BY_BATCH, "commit-by-batch") /* a commit does not cover later batches */              \
     X(HOLD_READS, "hold-reads")           /* a reply waits for the records that it read */         \

@@ -115,6 +115,9 @@ class Seeds(Mixed):
         self.assert_pass("596493161")
         self.run_all(seeds.FAST, 596493161, 596493161, "--without", "range-items")
 
+    def test_a_check_finds_a_record_that_rots_before_its_commit(self) -> None:
+        self.run_all(seeds.FAST, 9714157, 9714157, *DEFAULT_SETTINGS)
+
     def test_a_shrink_is_not_starved_by_promotions(self) -> None:
         self.run_all(seeds.FAST, 720038, 720038, "--with", "fsync-us=450000,round-trip-us=290000,minority=8",
                      "--without", "idle-hours")

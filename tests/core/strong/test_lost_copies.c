@@ -400,6 +400,31 @@ TEST_WITH(test_lost_copies__a_moved_slot_stays_until_the_primary_has_it, NULL, b
     broken_rule_goes_wrong(RULE_CHECK_SUCCESSOR, a_shrink_deletes_the_good_copies);
 }
 
+// B leaves while Q holds up a commit. P's check must not overlook the damage because the tail has
+// the record, or B would delete its copy in time for the commit to discard P's.
+static bool a_record_rots_before_its_commit(void)
+{
+    struct strong_bench *bench = damage_bench_new();
+    bench->cut[P] = node_bit(Q);
+    (void)bench_put(bench, P, KEY, "3");
+    bench_run(bench);
+    damage_corrupt(bench, P, KEY);
+    scenario_map(bench, EVERYONE, bench_set(WITHOUT(B), 0, 0, P));
+    damage_start_scrub(bench, P);
+    bench_live(bench, 400, PROBE_US);
+    scenario_map(bench, node_bit(P), bench_set(node_bit(P), 0, 0, P));
+    damage_settle(bench);
+    bool is_lost = !shard_reads(bench, P, KEY, "3");
+    bench_free(bench);
+    return is_lost;
+}
+
+TEST_WITH(test_lost_copies__a_damaged_uncommitted_record_is_stored_again, NULL, broken_rule_mend)
+{
+    assert_false(a_record_rots_before_its_commit());
+    broken_rule_goes_wrong(RULE_REWRITE_TAIL, a_record_rots_before_its_commit);
+}
+
 TEST(test_lost_copies__a_former_replica_keeps_an_older_copy_until_the_key_is_written)
 {
     struct strong_bench *bench = replace_the_others();

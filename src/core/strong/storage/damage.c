@@ -76,7 +76,9 @@ void damage_note(struct storage *storage, struct slice name)
 // A pair that does not fit into the list is found again by the check of its slot.
 void damage_note_pair(struct storage *storage, struct slice name)
 {
-    if (tail_find(&storage->tail, name) != NULL)
+    const struct tail_entry *entry = tail_find(&storage->tail, name);
+    // A write that has not reached the store yet will replace the pair.
+    if (entry != NULL && (entry->token > storage->durable_token || !RULE(REWRITE_TAIL)))
         return;
     damage_note(storage, name);
     if (storage->damaged_pairs.length < DAMAGED_PAIRS_BYTES)

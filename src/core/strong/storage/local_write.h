@@ -21,6 +21,10 @@ void local_write_committed(struct storage *storage, struct effects *effects, str
 void local_write_repair(struct storage *storage, struct effects *effects, struct slice name,
                         const struct record *record);
 
+// Queues only the entry's record, without its indexes, counters and digest, which must already
+// describe it. The caller must call effects_token before it returns to the event loop.
+void local_write_record(struct effects *effects, struct tail_entry *entry);
+
 // Remembers the version of a delete, so that a WATCH on an absent key can detect that the key was
 // created and deleted in the meantime (rule 47).
 void local_write_note_delete(struct storage *storage, const struct txn_write *write);

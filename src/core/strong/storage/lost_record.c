@@ -54,11 +54,15 @@ void lost_records_replace(struct storage *storage, struct effects *effects)
         return;
     for (struct cursor in = cursor_of(buf_slice(&storage->damaged_pairs)); cursor_left(&in) > 0;) {
         struct slice name = cursor_counted(&in);
+        struct tail_entry *entry = tail_find(&storage->tail, name);
         struct record record;
         if (!store_key_is_valid(name) || digests_find(storage, store_key_keyspace(name)) == NULL)
             effects_remove(effects, EFFECT_DATA, STORE_RECORDS, name);
-        else if (tail_read(&storage->tail, tail_find(&storage->tail, name), name, &record) ==
-                 ERR_CORRUPT) // a write may have replaced the pair since the scan
+        // An uncommitted record is still in memory, and its commit would discard that copy.
+        else if (entry != NULL && entry->token <= storage->durable_token)
+            local_write_record(effects, entry);
+        // A write may have replaced the pair since the scan.
+        else if (tail_read(&storage->tail, entry, name, &record) == ERR_CORRUPT)
             replace_record(storage, effects, name, 0, 0);
     }
     buf_clear(&storage->damaged_pairs);
