@@ -55,6 +55,7 @@ struct rotten_record {
     uint16_t slot;
     uint64_t name_hash;
     uint64_t term;         // its part of the slot's digest
+    uint64_t former_term;  // what `node` has subtracted for it in its first later write, or 0
     uint32_t intact_disks; // the indexes of the nodes that have had this version since the damage
     bool was_written;      // a primary has sent or stored a later write of the record
     bool is_at_risk;       // a disk that is losing power has the last intact copy
@@ -133,7 +134,7 @@ void ledger_after_power_loss(const struct sim_node *node);
 void ledger_on_bit_rot(const struct sim_node *node, const struct pair *pair);
 
 // Takes the writes of a replication batch that was sent, whether or not it arrives.
-void ledger_on_batch(struct ledger *ledger, struct slice writes);
+void ledger_on_batch(struct ledger *ledger, uint64_t sender_store, struct slice writes);
 
 // Takes the uncommitted writes on a disk, because a primary can be replaced before it sends them.
 void ledger_on_stored(const struct sim_node *node);

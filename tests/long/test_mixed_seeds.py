@@ -118,6 +118,9 @@ class Seeds(Mixed):
     def test_a_check_finds_a_record_that_rots_before_its_commit(self) -> None:
         self.run_all(seeds.FAST, 9714157, 9714157, *DEFAULT_SETTINGS)
 
+    def test_a_takeover_overwrites_one_of_two_damaged_records_of_the_last_replica(self) -> None:
+        self.run_all(seeds.FAST, 9716748, 9716748, *DEFAULT_SETTINGS)
+
     def test_a_shrink_is_not_starved_by_promotions(self) -> None:
         self.run_all(seeds.FAST, 720038, 720038, "--with", "fsync-us=450000,round-trip-us=290000,minority=8",
                      "--without", "idle-hours")
