@@ -12,6 +12,7 @@ enum { LEARNER_WAIT_US = 3 * 1000 * 1000 };
 void stuck_reports_forget(struct stuck_reports *reports, node_id id)
 {
     reports->accused[id] = 0;
+    reports->refuted &= ~node_bit(id);
     for (node_id reporter = 1; reporter <= NODES_MAX; reporter++)
         reports->accused[reporter] &= ~node_bit(id);
 }
@@ -35,14 +36,26 @@ static node_set record(struct stuck_reports *reports, const node_set stuck_by[NO
     return reporters;
 }
 
+// A reporter stays refuted for as long as its reports are remembered.
+static void update_refuted(struct stuck_reports *reports, const struct cluster_map *map)
+{
+    for (const struct map_node *node = map->nodes; node < map->nodes + map->node_count; node++) {
+        if (reports->accused[node->id] == 0)
+            reports->refuted &= ~node_bit(node->id);
+        else if (node->state == NODE_DOWN && node->down_reason == DOWN_CANNOT_REPLICATE)
+            reports->refuted |= node_bit(node->id);
+    }
+}
+
 // Returns the members whose reports can confirm those of `reporter`. Two primaries that cannot
-// replicate to any node report the same healthy replicas, but they also report each other.
+// replicate to any node report the same healthy replicas, but they also report each other, unless
+// one is down by then.
 static node_set find_witnesses(const struct stuck_reports *reports, const struct cluster_map *map,
                                node_id reporter)
 {
     node_set accused = reports->accused[reporter] & ~node_bit(reporter);
     bool accuses_majority = node_set_count(accused) >= majority_of(map->node_count);
-    return ~(node_bit(reporter) | (accuses_majority ? accused : 0));
+    return ~(node_bit(reporter) | reports->refuted | (accuses_majority ? accused : 0));
 }
 
 // Returns whether anything but the report of `reporter` shows that the member is at fault.
@@ -162,6 +175,7 @@ struct stuck_verdict stuck_reports_choose(struct stuck_reports *reports,
                                           const struct cluster_map *map, uint64_t now_us)
 {
     node_set reporters = record(reports, stuck_by, cluster_map_paced_us(map, MEMORY_US), now_us);
+    update_refuted(reports, map);
     for (node_id id = node_set_first(reporters); id != NODE_NONE && RULE(BLAME_REPORTER);
          id = node_set_after(reporters, id))
         if (cannot_replicate(reports, health, map, id) &&

@@ -12,6 +12,7 @@ struct stuck_reports {
     // By reporter: the members that it has reported lately, and the time of its last report.
     node_set accused[NODES_MAX + 1];
     uint64_t reported_us[NODES_MAX + 1];
+    node_set refuted;      // the reporters that have turned out to be at fault themselves
     uint64_t postponed_us; // since when a verdict has waited for a report about a learner, or 0
 };
 

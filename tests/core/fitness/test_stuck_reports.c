@@ -148,6 +148,22 @@ TEST_WITH(test_stuck_reports__two_faulty_primaries_do_not_confirm_each_other, be
     assert_int_equal(chosen.reason, DOWN_CANNOT_REPLICATE);
 }
 
+TEST_WITH(test_stuck_reports__a_replaced_primary_confirms_no_report, begin, end)
+{
+    node_set stuck_by[NODES_MAX + 1] = {0};
+    assert_int_equal(report_from_two_primaries(0).nodes, 0);
+    assert_int_equal(report(fixture_nodes(5) & ~node_bit(PRIMARY)).nodes, node_bit(PRIMARY));
+    mark_down(PRIMARY, DOWN_CANNOT_REPLICATE);
+    map.keyspaces[0].sets[0].primary = 2;
+    stuck_by[3] = stuck_by[4] = stuck_by[5] = node_bit(2);
+    assert_int_equal(stuck_reports_choose(&reports, stuck_by, &health, &map, now_us).nodes,
+                     node_bit(2));
+    // The old reports do not count after the node's return either.
+    map.nodes[PRIMARY - 1].state = NODE_UP;
+    assert_int_equal(stuck_reports_choose(&reports, stuck_by, &health, &map, now_us).nodes,
+                     node_bit(2));
+}
+
 TEST_WITH(test_stuck_reports__primaries_that_reach_each_other_confirm_a_report, begin, end)
 {
     struct stuck_verdict chosen = report_from_two_primaries(fixture_nodes(5) & ~fixture_nodes(2));
