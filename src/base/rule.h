@@ -88,6 +88,7 @@
     X(SYNC_FIRST_MAP, "sync-first-map") /* a new cluster serves once its first map is durable */   \
     X(COUNT_LOSSES, "count-losses")     /* other shards do not hide a batch that never arrives */  \
     X(BLAME_REPORTER, "blame-reporter") /* a primary that reaches no majority is replaced */       \
+    X(REFUTE_REPORTS, "refute-reports") /* a blamed primary confirms no other report */            \
     X(AUTO_MINIMUM, "auto-minimum")     /* by default, no write is acknowledged on one copy */     \
     X(URGENT_REPAIR, "urgent-repair")   /* a shard below its minimum is repaired at once */        \
     X(DEFER_PROMOTIONS, "defer-promotions") /* one map promotes a learner in many shards */        \

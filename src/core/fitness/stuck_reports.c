@@ -55,7 +55,8 @@ static node_set find_witnesses(const struct stuck_reports *reports, const struct
 {
     node_set accused = reports->accused[reporter] & ~node_bit(reporter);
     bool accuses_majority = node_set_count(accused) >= majority_of(map->node_count);
-    return ~(node_bit(reporter) | reports->refuted | (accuses_majority ? accused : 0));
+    node_set refuted = RULE(REFUTE_REPORTS) ? reports->refuted : 0;
+    return ~(node_bit(reporter) | refuted | (accuses_majority ? accused : 0));
 }
 
 // Returns whether anything but the report of `reporter` shows that the member is at fault.

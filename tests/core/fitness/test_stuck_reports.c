@@ -1,4 +1,5 @@
 #include "core/fitness/stuck_reports.h"
+#include "broken_rule.h"
 #include "map_fixture.h"
 #include "testing.h"
 
@@ -26,9 +27,8 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-    (void)state;
     cluster_map_release(&map);
-    return 0;
+    return broken_rule_mend(state);
 }
 
 static struct stuck_verdict report(node_set stuck)
@@ -148,20 +148,26 @@ TEST_WITH(test_stuck_reports__two_faulty_primaries_do_not_confirm_each_other, be
     assert_int_equal(chosen.reason, DOWN_CANNOT_REPLICATE);
 }
 
-TEST_WITH(test_stuck_reports__a_replaced_primary_confirms_no_report, begin, end)
+// Node 1 is blamed and replaced by node 2, which reports the same healthy replicas.
+static bool a_replaced_primary_confirms_a_report(void)
 {
     node_set stuck_by[NODES_MAX + 1] = {0};
+    reports = (struct stuck_reports){0};
     assert_int_equal(report_from_two_primaries(0).nodes, 0);
     assert_int_equal(report(fixture_nodes(5) & ~node_bit(PRIMARY)).nodes, node_bit(PRIMARY));
     mark_down(PRIMARY, DOWN_CANNOT_REPLICATE);
     map.keyspaces[0].sets[0].primary = 2;
     stuck_by[3] = stuck_by[4] = stuck_by[5] = node_bit(2);
-    assert_int_equal(stuck_reports_choose(&reports, stuck_by, &health, &map, now_us).nodes,
-                     node_bit(2));
-    // The old reports do not count after the node's return either.
+    node_set while_down = stuck_reports_choose(&reports, stuck_by, &health, &map, now_us).nodes;
     map.nodes[PRIMARY - 1].state = NODE_UP;
-    assert_int_equal(stuck_reports_choose(&reports, stuck_by, &health, &map, now_us).nodes,
-                     node_bit(2));
+    node_set after_return = stuck_reports_choose(&reports, stuck_by, &health, &map, now_us).nodes;
+    return while_down != node_bit(2) || after_return != node_bit(2);
+}
+
+TEST_WITH(test_stuck_reports__a_replaced_primary_confirms_no_report, begin, end)
+{
+    assert_false(a_replaced_primary_confirms_a_report());
+    broken_rule_goes_wrong(RULE_REFUTE_REPORTS, a_replaced_primary_confirms_a_report);
 }
 
 TEST_WITH(test_stuck_reports__primaries_that_reach_each_other_confirm_a_report, begin, end)
