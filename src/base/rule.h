@@ -135,6 +135,7 @@
     X(ADMIT_BEFORE_SHRINK,                                                                         \
       "admit-before-shrink") /* no shrink relies on a process that the same map admits */          \
     X(END_RELOCATION, "end-relocation") /* a deleted collection's relocation record is removed */  \
+    X(VOTER_ORIGIN, "voter-origin")     /* a map records the origin of the only voter */           \
     X(INTACT_WITNESS, "intact-witness") /* a halt recommends no known older copy */                \
     X(EVICT_BY_POLICY, "evict-by-policy") /* volatile-lru spares the keys without a TTL */         \
     X(SYNC_MAJORITY, "sync-majority")     /* a majority syncs a batch before it commits */         \

@@ -121,6 +121,10 @@ class Seeds(Mixed):
     def test_a_takeover_overwrites_one_of_two_damaged_records_of_the_last_replica(self) -> None:
         self.run_all(seeds.FAST, 9716748, 9716748, *DEFAULT_SETTINGS)
 
+    def test_the_missed_rollback_of_an_only_voter_without_data_halts_the_cluster(self) -> None:
+        printed = self.run_all(seeds.FAST, 9725603, 9725603, *DEFAULT_SETTINGS)
+        self.assertIn('excused: 1 seeds lost data by the row "Data directories are rolled back"', printed)
+
     def test_a_shrink_is_not_starved_by_promotions(self) -> None:
         self.run_all(seeds.FAST, 720038, 720038, "--with", "fsync-us=450000,round-trip-us=290000,minority=8",
                      "--without", "idle-hours")

@@ -1,6 +1,7 @@
 #include "core/map/rollback.h"
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "core/map/next_slots.h"
 #include "core/map/recovery.h"
 #include "core/map/suspects.h"
@@ -9,9 +10,12 @@
 
 #include <stdlib.h>
 
-// Returns whether some shard with too few of these `holders` may continue from the node's copy.
+// Returns whether the cluster continues from the node's stores: the next map does if the node is
+// the only voter, and a shard may if it has too few of these `holders`.
 static bool is_relied_on(const struct cluster_map *map, node_id id, node_set holders)
 {
+    if (map->voters == node_bit(id) && RULE(VOTER_ORIGIN))
+        return true;
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
             const struct replica_set *set = &map->keyspaces[i].sets[j];

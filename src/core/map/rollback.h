@@ -1,5 +1,6 @@
 // Missed rollbacks (rule 53): a node that started from an older copy of its data directory was
-// admitted as an in-sync replica, because no node that knew of its later writes was reachable.
+// admitted as an in-sync replica or as the only voter, because no node that knew of its later
+// writes was reachable.
 //
 // The cluster then has two histories. The cluster map records where each process found its store,
 // so a node from the first history can tell that a map belongs to the second. This module compares

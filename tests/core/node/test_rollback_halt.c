@@ -1,4 +1,4 @@
-// Nodes 1 and 2 return from older copies, and form a quorum before the intact node 3 is back.
+// Nodes return from older copies, and form a quorum before the intact node is back.
 
 #include "broken_rule.h"
 #include "core/node/rollback/rollback_halt.h"
@@ -24,8 +24,24 @@ static void restart(struct node_bench *bench, unsigned number)
     node_bench_run(bench, BENCH_SECOND);
 }
 
-// Before the rollback, node 3 restarts `restarts` times, and "new" is written. Afterwards, "later"
-// is written.
+static void take_copy(const struct bench_node *node, struct memory_disk copy[EFFECT_STORE_COUNT])
+{
+    for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++)
+        memory_disk_copy(&copy[store], &node->disks[store]);
+}
+
+static void start_from_copy(struct node_bench *bench, unsigned number,
+                            struct memory_disk copy[EFFECT_STORE_COUNT])
+{
+    for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++) {
+        memory_disk_copy(&bench->nodes[number].disks[store], &copy[store]);
+        memory_disk_release(&copy[store]);
+    }
+    node_bench_start(bench, number);
+}
+
+// Nodes 1 and 2 are rolled back. Before that, node 3 restarts `restarts` times, and "new" is
+// written. Afterwards, "later" is written.
 static struct node_bench *miss_rollback(unsigned restarts)
 {
     struct node_bench *bench = node_bench_new(3);
@@ -33,21 +49,15 @@ static struct node_bench *miss_rollback(unsigned restarts)
     put_ok(bench, "old");
     node_bench_run(bench, BENCH_SECOND);
     for (unsigned number = 1; number <= 2; number++)
-        for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++)
-            memory_disk_copy(&copies[number][store], &bench->nodes[number].disks[store]);
+        take_copy(&bench->nodes[number], copies[number]);
     for (unsigned i = 0; i < restarts; i++)
         restart(bench, 3);
     put_ok(bench, "new");
     node_bench_run(bench, 2 * BENCH_SECOND);
     for (unsigned number = 1; number <= 3; number++)
         node_bench_kill(bench, number);
-    for (unsigned number = 1; number <= 2; number++) {
-        for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++) {
-            memory_disk_copy(&bench->nodes[number].disks[store], &copies[number][store]);
-            memory_disk_release(&copies[number][store]);
-        }
-        node_bench_start(bench, number);
-    }
+    for (unsigned number = 1; number <= 2; number++)
+        start_from_copy(bench, number, copies[number]);
     node_bench_run(bench, 4 * BENCH_SECOND);
     put_ok(bench, "later");
     node_bench_start(bench, 3);
@@ -123,4 +133,43 @@ TEST(test_rollback_halt__the_writes_from_before_the_rollback_can_be_kept_at_any_
         expect_halt(bench);
         resolve(bench, 3, "new");
     }
+}
+
+// The only voter is copied during a drill, when it is in no in-sync set. It returns from that copy
+// alone, and decides maps until its epoch is higher than that of the intact node 2.
+static bool the_only_voter_replaces_the_intact_map(void)
+{
+    struct node_bench *bench = node_bench_new(2);
+    struct memory_disk copy[EFFECT_STORE_COUNT] = {0};
+    assert_int_equal(node_bench_await(bench, node_bench_change(bench, 2, CHANGE_FAIL, 1)), ERR_OK);
+    for (char key[] = "a"; key[0] <= 'z'; key[0]++) // a write to each shard
+        assert_int_equal(node_bench_await(bench, node_bench_put(bench, 2, key, "old")), ERR_OK);
+    node_bench_run(bench, BENCH_SECOND);
+    assert_int_equal(node_bench_slots(bench, 1), 0);
+    take_copy(&bench->nodes[1], copy);
+    assert_int_equal(node_bench_await(bench, node_bench_change(bench, 2, CHANGE_RECOVER, 1)),
+                     ERR_OK);
+    put_ok(bench, "new");
+    node_bench_run(bench, 2 * BENCH_SECOND);
+    uint64_t intact_epoch = node_bench_status(bench, 2).epoch;
+    node_bench_kill(bench, 1);
+    node_bench_kill(bench, 2);
+    start_from_copy(bench, 1, copy);
+    for (unsigned i = 0; i < 4; i++) {
+        node_bench_run(bench, 3 * BENCH_SECOND);
+        restart(bench, 1);
+    }
+    assert_true(node_bench_status(bench, 1).epoch > intact_epoch);
+    node_bench_start(bench, 2);
+    node_bench_run(bench, 3 * BENCH_SECOND);
+    struct node_status status = node_bench_status(bench, 2);
+    node_bench_free(bench);
+    return status.witness != 2 || status.epoch != intact_epoch;
+}
+
+TEST_WITH(test_rollback_halt__the_rollback_of_an_only_voter_without_data_is_noticed, NULL,
+          broken_rule_mend)
+{
+    assert_false(the_only_voter_replaces_the_intact_map());
+    (void)broken_rule_goes_wrong(RULE_VOTER_ORIGIN, the_only_voter_replaces_the_intact_map);
 }
