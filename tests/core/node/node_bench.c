@@ -487,3 +487,18 @@ const char *node_bench_key_of(const struct node_bench *bench, unsigned number)
     } while (node_bench_primary(bench, number, key) != number);
     return key;
 }
+
+void node_bench_copy_stores(const struct node_bench *bench, unsigned number,
+                            struct memory_disk copy[EFFECT_STORE_COUNT])
+{
+    for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++)
+        memory_disk_copy(&copy[store], &bench->nodes[number].disks[store]);
+}
+
+void node_bench_start_from(struct node_bench *bench, unsigned number,
+                           const struct memory_disk copy[EFFECT_STORE_COUNT])
+{
+    for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++)
+        memory_disk_copy(&bench->nodes[number].disks[store], &copy[store]);
+    node_bench_start(bench, number);
+}

@@ -84,6 +84,13 @@ void node_bench_start_joining(struct node_bench *bench, unsigned number);
 // A new node with empty disks that joins through node 1.
 void node_bench_join(struct node_bench *bench, unsigned number);
 
+// Copies both stores of the node. The caller releases the copies.
+void node_bench_copy_stores(const struct node_bench *bench, unsigned number,
+                            struct memory_disk copy[EFFECT_STORE_COUNT]);
+// Starts a node that is not running from such a copy.
+void node_bench_start_from(struct node_bench *bench, unsigned number,
+                           const struct memory_disk copy[EFFECT_STORE_COUNT]);
+
 // A new roaming peer with empty disks, which is told of node 1, or hears beacons.
 void node_bench_roam(struct node_bench *bench, unsigned number, bool is_told);
 // A beacon reaches node `number`: node `said` is at `address`.

@@ -10,8 +10,7 @@ static struct memory_disk copies[EFFECT_STORE_COUNT];
 static void copy_out(struct node_bench *bench, unsigned number)
 {
     node_bench_run(bench, BENCH_SECOND);
-    for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++)
-        memory_disk_copy(&copies[store], &bench->nodes[number].disks[store]);
+    node_bench_copy_stores(bench, number, copies);
 }
 
 // The node is killed, and started on the copy.
@@ -19,9 +18,7 @@ static void put_back(struct node_bench *bench, unsigned number)
 {
     if (bench->nodes[number].node != NULL)
         node_bench_kill(bench, number);
-    for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++)
-        memory_disk_copy(&bench->nodes[number].disks[store], &copies[store]);
-    node_bench_start(bench, number);
+    node_bench_start_from(bench, number, copies);
 }
 
 static int release_copies(void **state)

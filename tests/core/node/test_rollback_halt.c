@@ -24,20 +24,12 @@ static void restart(struct node_bench *bench, unsigned number)
     node_bench_run(bench, BENCH_SECOND);
 }
 
-static void take_copy(const struct bench_node *node, struct memory_disk copy[EFFECT_STORE_COUNT])
-{
-    for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++)
-        memory_disk_copy(&copy[store], &node->disks[store]);
-}
-
 static void start_from_copy(struct node_bench *bench, unsigned number,
                             struct memory_disk copy[EFFECT_STORE_COUNT])
 {
-    for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++) {
-        memory_disk_copy(&bench->nodes[number].disks[store], &copy[store]);
+    node_bench_start_from(bench, number, copy);
+    for (unsigned store = 0; store < EFFECT_STORE_COUNT; store++)
         memory_disk_release(&copy[store]);
-    }
-    node_bench_start(bench, number);
 }
 
 // Nodes 1 and 2 are rolled back. Before that, node 3 restarts `restarts` times, and "new" is
@@ -49,7 +41,7 @@ static struct node_bench *miss_rollback(unsigned restarts)
     put_ok(bench, "old");
     node_bench_run(bench, BENCH_SECOND);
     for (unsigned number = 1; number <= 2; number++)
-        take_copy(&bench->nodes[number], copies[number]);
+        node_bench_copy_stores(bench, number, copies[number]);
     for (unsigned i = 0; i < restarts; i++)
         restart(bench, 3);
     put_ok(bench, "new");
@@ -146,7 +138,7 @@ static bool the_only_voter_replaces_the_intact_map(void)
         assert_int_equal(node_bench_await(bench, node_bench_put(bench, 2, key, "old")), ERR_OK);
     node_bench_run(bench, BENCH_SECOND);
     assert_int_equal(node_bench_slots(bench, 1), 0);
-    take_copy(&bench->nodes[1], copy);
+    node_bench_copy_stores(bench, 1, copy);
     assert_int_equal(node_bench_await(bench, node_bench_change(bench, 2, CHANGE_RECOVER, 1)),
                      ERR_OK);
     put_ok(bench, "new");
