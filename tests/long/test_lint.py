@@ -27,7 +27,7 @@ def first_word(text: str) -> str:
 """
 
 
-def lint(name: str, text: str) -> subprocess.CompletedProcess[str]:
+def lint(name: str, text: str, *options: str) -> subprocess.CompletedProcess[str]:
     """Lints one file in a temporary directory, which also serves as the build directory."""
     with tempfile.TemporaryDirectory(prefix="brusio-lint-") as folder:
         path = os.path.join(folder, name)
@@ -36,7 +36,7 @@ def lint(name: str, text: str) -> subprocess.CompletedProcess[str]:
         source = os.path.join(folder, "planted.c")
         with open(os.path.join(folder, "compile_commands.json"), "w", encoding="utf-8") as stream:
             json.dump([{"directory": folder, "file": source, "arguments": ["cc", "-c", source]}], stream)
-        return subprocess.run([sys.executable, os.path.join(ROOT, "tools", "lint"), folder, path],
+        return subprocess.run([sys.executable, os.path.join(ROOT, "tools", "lint"), *options, folder, path],
                               capture_output=True, text=True, check=False)
 
 
@@ -56,6 +56,12 @@ class Lint(unittest.TestCase):
 
     def test_reports_a_use_after_free_in_a_header(self) -> None:
         self.expect_finding("planted.h", USE_AFTER_FREE, "clang-analyzer-unix.Malloc")
+
+    def test_without_the_analyzer_the_other_checks_still_run(self) -> None:
+        ran = lint("planted.c", USE_AFTER_FREE.replace("value +", "(value - value) +"), "--no-analyzer")
+        self.assertEqual(ran.returncode, 1, ran)
+        self.assertIn("misc-redundant-expression", ran.stdout)
+        self.assertNotIn("clang-analyzer", ran.stdout)
 
     def test_reports_an_attribute_of_a_value_that_may_be_none(self) -> None:
         self.expect_finding("planted.py", UNCHECKED_NONE, "union-attr")
