@@ -27,11 +27,15 @@ bool recheck_step(struct gossip *gossip, struct effects *effects)
     }
     struct space *space = &replica->space;
     unsigned slot = space->id == gossip->recheck_id ? gossip->recheck_slot : 0;
+    unsigned used = space_next_used_slot(space, slot);
     for (uint64_t cost = 0; slot < SLOTS && cost < STEP_COST && !deferred_is_busy(gossip); slot++) {
         bool is_equal = true;
         cost += 1 + VERSION_COST * space_digests_slot(&space->digests, (uint16_t)slot).count;
+        if (slot < used)
+            continue;
         if (space_check_slot(space, effects, (uint16_t)slot, &is_equal) == ERR_OK)
             gossip->damaged_slots += !is_equal;
+        used = space_next_used_slot(space, slot + 1);
     }
     gossip->recheck_id = space->id + (slot == SLOTS);
     gossip->recheck_slot = slot % SLOTS;

@@ -369,6 +369,10 @@ bool space_label(struct space *space, struct effects *effects, uint32_t most);
 WARN_UNUSED enum err space_check_slot(struct space *space, struct effects *effects, uint16_t slot,
                                       bool *out_equal);
 
+// Returns the first slot from `from` on that may have keys or a digest, or SLOTS. space_check_slot
+// would find nothing in the slots before it.
+unsigned space_next_used_slot(struct space *space, unsigned from);
+
 // Whether the digests are those of a recount, of all slots; sets `damaged` if not, and then counts
 // what is there. Costs a walk over everything.
 WARN_UNUSED enum err space_recount(struct space *space, struct effects *effects, bool *out_equal);

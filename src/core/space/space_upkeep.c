@@ -356,6 +356,39 @@ enum err space_check_slot(struct space *space, struct effects *effects, uint16_t
     return ERR_OK;
 }
 
+static bool note_first_slot(void *context, struct slice name, struct slice value)
+{
+    unsigned *first_slot = context;
+    struct slice key;
+    uint16_t slot;
+    (void)value;
+    *first_slot = space_key_read_versions(name, &slot, &key) ? slot : 0;
+    return false;
+}
+
+static bool has_digest(const struct space *space, unsigned slot)
+{
+    struct digest digest = space_digests_slot(&space->digests, (uint16_t)slot);
+    return !digest_equal(&digest, &(struct digest){0});
+}
+
+unsigned space_next_used_slot(struct space *space, unsigned from)
+{
+    struct space_key first;
+    struct space_key end;
+    unsigned used = from;
+    while (used < SLOTS && !has_digest(space, used))
+        used++;
+    if (used == from)
+        return from;
+    // The slots without a digest have keys only if their digests were lost.
+    space_key_versions(&first, space->id, from, slice_of(NULL, 0));
+    space_key_versions(&end, space->id, used, slice_of(NULL, 0));
+    enum err error = overlay_scan(space->store, STORE_VERSIONS, space_key_slice(&first),
+                                  space_key_slice(&end), note_first_slot, &used);
+    return error == ERR_OK && used > from ? used : from;
+}
+
 // --- forgetting
 
 struct forgotten {

@@ -242,6 +242,29 @@ TEST(test_space_check_slot__finds_the_slot_that_has_lost_something)
     }
 }
 
+TEST(test_space_next_used_slot__skips_empty_slots_but_none_that_has_lost_something)
+{
+    damage *damages[] = {NULL, lose_digest, lose_operation, lose_entries, spoil_operation};
+    for (unsigned i = 0; i < sizeof damages / sizeof damages[0]; i++) {
+        struct space_bench *bench = bench_new(1, NULL);
+        bench_put(bench, A, "a", "v");
+        bench_put(bench, A, "b", "v");
+        bench_sync(bench, A);
+        bench_crash(bench, A, 0);
+        if (damages[i] != NULL)
+            damages[i](&bench->replicas[A].disk);
+        assert_int_equal(bench_start(bench, A), ERR_OK);
+        struct space *space = bench_space(bench, A);
+        unsigned first = space_next_used_slot(space, 0);
+        unsigned second = space_next_used_slot(space, first + 1);
+        assert_int_equal(first, slot_of_key(slice_of_text("b")));
+        assert_int_equal(second, slot_of_key(slice_of_text("a")));
+        assert_int_equal(space_next_used_slot(space, second + 1), SLOTS);
+        assert_int_equal(space_next_used_slot(space, SLOTS), SLOTS);
+        bench_free(bench);
+    }
+}
+
 TEST(test_space_recount__survives_a_digest_that_was_lost)
 {
     struct space_bench *bench = bench_new(1, NULL);
