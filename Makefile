@@ -140,25 +140,44 @@ test-folder: ## rebuild and run the unit tests of FOLDER, such as FOLDER=core/tr
 	$(call compile,build/test,all_tests_$(subst /,_,$(FOLDER:/=)))
 	@$(PYTHON) tools/run-tests --build build/test --jobs $(JOBS) $(basename $(wildcard tests/$(FOLDER:/=)/test_*.c))
 
-# The fuzz build also compiles the programs and benchmarks, for clang's warnings. build/clang is only configured, for
-# the linter. In the mutants build, tests disable protocol rules on purpose.
+# The fuzz build also compiles the programs and benchmarks, for clang's warnings. Optimizing it takes longer than
+# the short runs would gain. build/clang is only configured, for the linter.
 .PHONY: test-long-programs
 test-long-programs:
 	@tools/install-deps test-long
-	@$(MAKE) --no-print-directory programs mutants
+	@$(MAKE) --no-print-directory programs mutants-program
 	$(call configure,clang)
-	$(call configure,fuzz)
+	$(call configure,fuzz,$(if $(is_deep),,-DCMAKE_C_FLAGS=-O0))
 	$(call compile,build/fuzz,fuzzers $(PROGRAMS) brusio-sim benches)
 	@$(build_tools) tools/timed "compile release $(RELEASE)" tools/build-release $(RELEASE) $(JOBS)
 
+# Clang compiles file by file here, which finds missing includes.
+.PHONY: test-deep-programs
+test-deep-programs: test-long-programs
+	@$(MAKE) --no-print-directory mutants release
+	$(call compile,build/release,brusio-sim)
+	$(call compile,build/clang,$(PROGRAMS) brusio-sim benches)
+
+# DEEP=yes adds tests/release, the static analyzer and all of `make test-protocol`. It tests and packages the programs
+# of `make release` instead of those of `make run`.
+is_deep = $(filter yes,$(DEEP))
+
 .PHONY: test-long
-test-long: test-long-programs ## run many seeds, the models, linters and fuzzers, and all process, browser, upgrade and packaging tests
+test-long: test-$(if $(is_deep),deep,long)-programs ## run a share of the seeds, the linters and fuzzers, and all process, browser, upgrade and packaging tests
 	@$(MAKE) --no-print-directory test-programs
-	@$(MAKE) --no-print-directory release
-	$(if $(filter yes,$(DEEP)),$(call compile,build/release,brusio-sim))
-	@$(PYTHON) tools/run-tests --long --build build/test --mutants build/mutants --clang build/clang --fuzz build/fuzz \
-		--optimized build/release --older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) \
-		$(call thorough,yes) $(if $(filter yes,$(DEEP)),--deep)
+	@BRUSIO_PROFILED=$(or $(is_deep),no) $(PYTHON) tools/run-tests --long --build build/test --mutants build/mutants \
+		--clang build/clang --fuzz build/fuzz --optimized build$(if $(is_deep),/release) \
+		--older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) \
+		$(call thorough,yes) $(if $(is_deep),--deep)
+
+.PHONY: test-protocol
+test-protocol: ## after a change to src/core: run all fixed seeds, the searches for mutants, and the models
+	@tools/install-deps test-protocol
+	@$(MAKE) --no-print-directory mutants
+	$(call configure,sanitize)
+	$(call compile,build/test,brusio-sim)
+	@$(PYTHON) tools/run-tests --long --all-seeds --build build/test --mutants build/mutants --jobs $(JOBS) \
+		_seeds.py saved_plans run-models
 
 # A node with a race keeps running, so the sanitizer's reports are checked after the tests. Older sanitizers cannot start
 # with the address randomization of newer kernels, which setarch turns off.
@@ -221,11 +240,17 @@ test-fresh: ## as root: try `make run` and `make test` on a minimal system of ea
 
 .PHONY: mutants
 mutants: build/mutants/training.log ## build build/mutants/brusio-sim, the fast simulator whose rules can be disabled
-	$(call configure,mutants,-DBRUSIO_PROFILE=use)
+	@$(MAKE) --no-print-directory mutants-program
+
+# A profile and -O3 repay their builds only over many seeds. This target uses them only if the profile exists.
+.PHONY: mutants-program
+mutants-program:
+	$(call configure,mutants,$(if $(wildcard build/mutants/training.log),-DBRUSIO_PROFILE=use, \
+		-DBRUSIO_PROFILE= -DCMAKE_C_FLAGS_RELEASE=-O1))
 	$(call compile,build/mutants,brusio-sim)
 
-# Simulator seeds take most of the time of test-long, and profile-guided optimization saves a third of that. The profile
-# is recorded once per build directory. A seed that fails here is ignored, because the tests run it again.
+# Profile-guided optimization saves a third of the simulator's time. The profile is recorded once per build directory.
+# A seed that fails here is ignored, because the tests run it again.
 build/mutants/training.log:
 	@tools/install-deps run
 	$(call configure,mutants,-DBRUSIO_PROFILE=generate)

@@ -6,6 +6,8 @@ set(compiled_alone src/adapter/os/fiber_os.c)
 # The tests of the HTTP server replace host.c at link time, and use only some of the other files of its folder.
 file(GLOB host_sources src/host/*.c)
 list(APPEND compiled_alone ${host_sources})
+# The fuzz target of the HTTP server replaces a part of listener.c at link time, and client_tcp.c needs the rest.
+list(APPEND compiled_alone src/front/entry/listener.c src/front/entry/client_tcp.c)
 # The private names of these files collide with those of others. Files in tools/lint-exempt.txt get no rename.
 list(APPEND compiled_alone
   sim/check/epidemic_oracle.c sim/check/history_file.c sim/check/history_replay.c sim/cluster/fault_plan.c

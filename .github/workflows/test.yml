@@ -15,8 +15,12 @@ concurrency:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        command: ${{ fromJSON(github.event_name == 'pull_request' && '["make test"]' || '[".ci/run", "make test-long DEEP=yes"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'pull_request' && 45 || 240 }}
+    timeout-minutes: ${{ github.event_name == 'pull_request' && 45 || 360 }}
     container:
       image: debian:12
       # Tests create namespaces and mounts, and a skipped test fails in CI. The init process reaps killed daemons.
@@ -31,11 +35,8 @@ jobs:
         with:
           fetch-depth: 0 # The upgrade tests build the last release.
           persist-credentials: false
-      - if: github.event_name == 'pull_request'
-        run: make test
       - if: github.event_name != 'pull_request'
         uses: actions/setup-node@v5
         with:
           node-version: 26
-      - if: github.event_name != 'pull_request'
-        run: .ci/run
+      - run: ${{ matrix.command }}

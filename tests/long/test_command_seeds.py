@@ -25,7 +25,7 @@ class Repeatability(Commands, seeds.RepeatabilityTest):
     trace_lines_least = 1000
 
 
-@seeds.needs_mutants
+@seeds.searches_mutants
 class BrokenRules(Commands):
     def expect_anomaly(self, rule: str, anomaly: str) -> None:
         """The history checker must find the broken rule."""

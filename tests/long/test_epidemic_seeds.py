@@ -27,13 +27,14 @@ class Seeds(Epidemic):
     def test_a_disk_loses_the_only_copy_of_a_write_that_superseded_stable_versions(self):
         self.assert_pass("316970463")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_a_member_that_acknowledges_the_only_copy(self) -> None:
         self.caught("second-copy")
 
     def test_fifty_peers(self):
         self.run_all(seeds.FAST, 1, 4, "--peers", "50")
 
+    @seeds.needs_all_seeds
     def test_a_thousand_peers(self):
         self.run_all(seeds.FAST, 29, 29, "--peers", "1000")
 
@@ -59,15 +60,15 @@ class FirstWins(Epidemic):
     def test_a_late_record_of_a_former_primary_leaves_no_write_unconfirmed(self) -> None:
         self.assert_pass("900737")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_a_write_that_has_not_seen_the_final_value(self) -> None:
         self.caught("final-base")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_decisions_that_no_majority_has_stored(self) -> None:
         self.caught("final-quorum")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_a_primary_that_decides_by_wrong_clocks(self) -> None:
         self.caught("cluster-time")
 
@@ -78,15 +79,15 @@ class Transactions(Epidemic):
     def test_no_view_shows_a_part_of_a_transaction(self) -> None:
         self.run_all(seeds.FAST, 1, 20)
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_parts_that_are_decided_separately(self) -> None:
         self.caught("final-together")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_decisions_that_are_shown_as_they_arrive(self) -> None:
         self.caught("final-checkpoint", start=8)
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_outcomes_that_are_forgotten_without_a_trace(self) -> None:
         self.caught("final-watermark")
 
@@ -143,7 +144,7 @@ class Repeatability(Epidemic, seeds.RepeatabilityTest):
             self.assertEqual(self.simulate(seeds.FAST, *arguments).returncode, 2, arguments)
 
 
-@seeds.needs_mutants
+@seeds.searches_mutants
 class BrokenRules(Epidemic):
     """Rules that random seeds see broken; tests/core/{causal,space,gossip} have a schedule for every rule, `horizon` (R10)
     included, which seeds hardly ever meet: a rumor whose cause comes only after the rumor itself is under the horizon."""

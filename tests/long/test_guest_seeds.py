@@ -27,7 +27,7 @@ class Guests(seeds.SeedsTest):
         self.assertGreater(len(first.splitlines()), 100)
         self.assertEqual(first, second)
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_each_disabled_rule_is_detected(self) -> None:
         for rule in RULES:
             with self.subTest(rule=rule):
@@ -40,8 +40,9 @@ class Devices(seeds.SeedsTest):
 
     def test_many_seeds_restart_a_device_in_every_stage_of_its_recovery(self) -> None:
         trace = self.run_all(seeds.FAST, 1, SEEDS, "--trace")
-        for stage in ("noticed", "downloading", "moving", "uploading", "waiting", "resuming", "finished"):
-            self.assertTrue(f"restart in stage {stage}" in trace, stage)
+        if seeds.ALL_SEEDS:
+            for stage in ("noticed", "downloading", "moving", "uploading", "waiting", "resuming", "finished"):
+                self.assertTrue(f"restart in stage {stage}" in trace, stage)
 
     def test_a_lost_sale_is_reported_although_the_seat_has_been_sold_again(self) -> None:
         self.run_all(seeds.FAST, 898128207, 898128207)
@@ -59,7 +60,7 @@ class Devices(seeds.SeedsTest):
     def test_a_write_that_arrives_before_its_parent_is_no_sign_of_a_rollback(self) -> None:
         self.run_all(seeds.FAST, 901799, 901799)
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_each_disabled_rule_is_detected(self) -> None:
         for rule in ("device-tentative", "device-version", "device-context", "device-parent", "device-clock",
                      "queue-together", "queue-recover", "guest-origin", "guest-recover"):

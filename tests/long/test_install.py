@@ -11,9 +11,7 @@ import unittest
 
 import cluster
 import ports
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD_SECONDS = 1800
+from checkout import ROOT, make
 
 
 class Install(unittest.TestCase):
@@ -25,8 +23,7 @@ class Install(unittest.TestCase):
     def stage(self, *variables: str) -> pathlib.Path:
         """Installs into a new DESTDIR, so that a wrong path cannot change this machine."""
         destination = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))
-        subprocess.run(["make", "install", f"DESTDIR={destination}", *variables], cwd=ROOT, check=True,
-                       stdout=subprocess.DEVNULL, timeout=BUILD_SECONDS)
+        make("install", f"DESTDIR={destination}", *variables)
         return destination
 
     def check_service(self, prefix: str, *variables: str) -> None:

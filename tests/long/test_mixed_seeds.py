@@ -21,7 +21,7 @@ class Seeds(Mixed):
             self.assertRegex(printed, rf" [1-9]\d* {fault}")
         self.assertRegex(printed, r"healed quorums that served: [1-9]")
         met, legal = map(int, re.findall(r"pairs: (\d+) of (\d+) legal", printed)[0])
-        self.assertGreater(met, legal // 2)
+        self.assertGreater(met, legal // 2 // seeds.SHARE_DIVISOR)
 
     def test_backups_and_cleanup_finish_although_the_page_cache_keeps_nothing(self) -> None:
         self.run_all(seeds.FAST, 1, 10, "--with", "harsh-cache,miss-one-in=2,backups", "--without", "idle-hours")
@@ -141,6 +141,7 @@ class Seeds(Mixed):
     def test_a_full_replica_does_not_rejoin_with_the_space_that_it_freed_by_leaving(self) -> None:
         self.assert_pass("10902151")
 
+    @seeds.needs_all_seeds
     def test_each_excuse_is_a_row_of_the_guarantees(self) -> None:
         printed = self.run_all(seeds.FAST, 1, 40, "--with", "unguarded,bit-rot,counters", "--without", "idle-hours")
         manual = pathlib.Path(seeds.ROOT, "docs/internals/data-loss.md").read_text(encoding="utf-8")
@@ -150,7 +151,7 @@ class Seeds(Mixed):
             self.assertIn(f"\n| {row}", manual)
 
 
-@seeds.needs_mutants
+@seeds.searches_mutants
 class BrokenRules(Mixed):
     def test_a_direct_read_of_an_uncommitted_record(self) -> None:
         self.assert_found("direct-committed", "a read is stale", "--with", "counters")
@@ -177,7 +178,6 @@ class Choices(Mixed):
 
 class Repeatability(Mixed, seeds.RepeatabilityTest):
     trace_lines_least = 1000
-    traced_seed = "10"  # seed 9 traces hours of idle time
 
 
 if __name__ == "__main__":

@@ -18,7 +18,8 @@ class Seeds(Optimistic):
     def test_many_seeds_cover_every_fault(self) -> None:
         printed = self.run_all(seeds.FAST, 1, SEEDS)
         never = re.findall(r"[ ,]0 ([a-z -]+)", printed.splitlines()[1])
-        self.assertEqual(never, [], "these faults never occurred")
+        if seeds.ALL_SEEDS:
+            self.assertEqual(never, [], "these faults never occurred")
 
     def test_more_members_than_voters(self) -> None:
         self.run_all(seeds.FAST, 1, 4, "--nodes", "9")
@@ -34,7 +35,7 @@ class Repeatability(Optimistic, seeds.RepeatabilityTest):
             self.assertEqual(self.simulate(seeds.FAST, *arguments).returncode, 2, arguments)
 
 
-@seeds.needs_mutants
+@seeds.searches_mutants
 class BrokenRules(Optimistic):
     def test_version_vector_merged_before_a_session_ends(self) -> None:
         self.caught("close-last", start=7)

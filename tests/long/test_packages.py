@@ -18,9 +18,8 @@ import tempfile
 import unittest
 
 import cluster
+from checkout import BUILD_SECONDS, ROOT, make
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-BUILD_SECONDS = 1800
 # systemd does not run in the test system. This substitute keeps the state of the backup timer in a file.
 SYSTEMCTL = """#!/bin/sh
 case "$*" in
@@ -48,7 +47,7 @@ class Packages(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        subprocess.run(["make", "deb"], cwd=ROOT, check=True, stdout=subprocess.DEVNULL, timeout=BUILD_SECONDS)
+        make("deb", "PROFILED=" + os.environ.get("BRUSIO_PROFILED", "no"))
         cls.packages = [name for name in glob.glob(os.path.join(ROOT, "build/deb/*.deb")) if "-dbgsym" not in name]
         needed = {"ca-certificates", "kubernetes-client", "redis-tools", "restic"}  # for the container image
         for package in cls.packages:

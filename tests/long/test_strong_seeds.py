@@ -16,7 +16,7 @@ class Strong(seeds.SeedsTest):
 
 class Seeds(Strong):
     def test_many_seeds_meet_every_fault_message_and_step(self):
-        self.run_all(seeds.FAST, 1, SEEDS, "--coverage")
+        self.run_all(seeds.FAST, 1, SEEDS, *(["--coverage"] if seeds.ALL_SEEDS else []))
 
     def test_hours_without_a_fault(self):
         self.run_all(seeds.FAST, 1, 4, "--with", "idle-hours")
@@ -37,6 +37,7 @@ class OrdinaryOperation(Strong):
     def test_a_node_loses_its_disk_again_and_again(self):
         self.run_all(seeds.FAST, 1, 10, "--only", "disk-lost-in-a-loop")
 
+    @seeds.needs_all_seeds
     def test_a_disk_that_is_lost_after_its_last_confirmation_is_excused(self):
         printed = self.run_all(seeds.FAST, 1, 100, "--only", "disk-lost-in-a-loop", "--nodes", "3")
         self.assertRegex(printed, r'excused: [1-9]\d* seeds lost data by the row "A node loses data just as')
@@ -64,7 +65,7 @@ class Liveness(seeds.SeedsTest):
     def test_writes_continue_while_the_slots_of_a_lost_zone_move(self):
         self.run_all(seeds.FAST, 21, 24, "--with", "liveness=4")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_partial_failures_stall_writes_without_exclusions(self):
         for variant, fault in (1, "one broken link"), (3, "one slow disk"), (5, "slow links to one node"):
             self.assert_found("exclusion", f"failed with {fault}", "--with", f"liveness={variant}")
@@ -77,7 +78,7 @@ class Minority(seeds.SeedsTest):
         for fault in range(1, 10):
             self.run_all(seeds.FAST, 2 * fault, 2 * fault + 1, "--with", f"minority={fault}")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule, choices in (("yield-ballot", "minority=2,fsync-us=300000"), ("blame-reporter", "minority=8"),
                               ("auto-minimum", "minority=8"), ("ready-in-sync", "minority=9")):
@@ -91,7 +92,7 @@ class Pipelines(seeds.SeedsTest):
     def test_each_write_is_applied_once_while_shards_split(self) -> None:
         self.assert_pass("1..10")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule in "probe-shards", "divide-receipt":
             self.assert_found(rule, "failed with")
@@ -103,7 +104,7 @@ class Damage(seeds.SeedsTest):
     def test_every_key_with_an_intact_copy_is_repaired(self):
         self.assert_pass("1..100")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_each_missing_check_is_found(self):
         for rule in ("check-digest", "hold-damaged", "check-source", "compare-learner", "journal-version"):
             self.assert_found(rule)
@@ -115,13 +116,13 @@ class Eviction(seeds.SeedsTest):
     def test_limits_hold_through_failovers(self) -> None:
         self.assert_pass("1..9")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_each_wrong_choice_of_keys_is_found(self) -> None:
         for rule, symptom in (("evict-by-policy", "has version 0"), ("reclaim-first", "with no fault"),
                               ("report-reads", "hot key")):
             self.assert_found(rule, symptom, "--with", "eviction=3")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_writes_that_exceed_the_limit_while_reports_are_lost_are_found(self) -> None:
         self.assert_found("estimate-sizes", "the size is", "--with", "eviction=1", "--without", "one-primary")
 
@@ -132,29 +133,29 @@ class Jobs(seeds.SeedsTest):
     def test_only_a_crash_loses_a_job(self):
         self.assert_pass("1..15")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_a_pop_without_a_confirmation_is_found(self):
         self.assert_found("confirm-waiter", "was acknowledged and is lost")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_an_exit_before_the_replies_is_found(self) -> None:
         self.assert_found("finish-writes", "during a long step: job")
 
     def test_no_job_is_lost_with_redelivery(self) -> None:
         self.run_all(seeds.FAST, 1, 8, "--with", "redelivery")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_an_early_or_missing_confirmation_is_found(self) -> None:
         self.assert_found("await-pop-ack", "was acknowledged and is lost", "--with", "redelivery")
         self.assert_found("drain-pops", "a planned stop: job", "--with", "redelivery")
         self.assert_found("prompt-ack", "was delivered twice", "--with", "redelivery")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_a_missing_or_stale_delivery_note_is_found(self) -> None:
         self.assert_found("send-notes", "a crash: job", "--with", "redelivery")
         self.assert_found("withdraw-notes", "was acknowledged and is lost", "--with", "redelivery")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_a_combined_or_flushed_pending_pop_is_found(self) -> None:
         self.assert_found("separate-pops", "pr-each", "--with", "redelivery")
         self.assert_found("flush-pops", "pr-flush", "--with", "redelivery,one-primary")
@@ -165,7 +166,7 @@ class Jobs(seeds.SeedsTest):
     def test_removals_lose_no_job_without_redelivery(self) -> None:
         self.run_all(seeds.FAST, 1, 4, "--with", "planned-steps")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_a_step_that_does_not_wait_for_the_clients_is_found(self) -> None:
         self.assert_found("await-permits", "all nodes: job", "--with", "planned-steps,redelivery")
         self.assert_found("drain-removed", "a removal: job", "--with", "planned-steps,redelivery")
@@ -177,7 +178,7 @@ class Expiry(seeds.SeedsTest):
     def test_keys_and_fields_expire_on_time_and_for_good(self) -> None:
         self.assert_pass("1..9")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule in "early-entry", "field-primary", "field-timer":
             self.assert_found(rule)
@@ -189,7 +190,7 @@ class Connections(seeds.SeedsTest):
     def test_pipelines_keep_their_order_and_caches_are_invalidated(self) -> None:
         self.assert_pass("1..40")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_each_mutant_is_found(self) -> None:
         for rule, finding in (("stale-input", "ran a stale write"), ("flush-caches", "missed an invalidation"),
                               ("stay-withdrawn", "accepts clients before it serves")):
@@ -202,7 +203,7 @@ class Crashes(seeds.SeedsTest):
     def test_a_notice_ends_the_lease_of_its_process_at_once(self) -> None:
         self.assert_pass("1..12")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_a_notice_that_hits_a_later_process_is_found(self) -> None:
         self.assert_found("exit-incarnation", "which is stale")
 
@@ -213,7 +214,7 @@ class Busy(seeds.SeedsTest):
     def test_long_steps_only_make_clients_wait(self):
         self.assert_pass("1..16")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_ignored_busy_messages_and_early_timeouts_are_found(self):
         for rule, fault in (("busy", "long steps"), ("resume", "long steps"), ("write-stall", "a write stall")):
             self.assert_found(rule, f"failed with {fault}")
@@ -225,7 +226,7 @@ class Clocks(seeds.SeedsTest):
     def test_one_wrong_clock_does_not_move_the_cluster_time(self):
         self.assert_pass("1..15")
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_expiry_by_the_primarys_clock_is_found(self):
         self.assert_found("cluster-time", "has expired early")
 
@@ -234,13 +235,14 @@ class Recovery(seeds.SeedsTest):
     command = ["recovery"]
 
     def test_a_write_is_lost_only_if_that_is_unavoidable_and_reported(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..90", "--verbose")
+        run = self.simulate(seeds.FAST, "--seeds", seeds.share_of(1, 90), "--verbose")
         self.assertEqual(run.returncode, 0, run.stdout)
         for outcome in ("from an older complete copy", "from before the rollback", "from after the rollback",
                         "with new disks", "without the full nodes", "once there was space"):
-            self.assertIn(outcome, run.stdout)
+            if seeds.ALL_SEEDS:
+                self.assertIn(outcome, run.stdout)
 
-    @seeds.needs_mutants
+    @seeds.searches_mutants
     def test_each_mutant_is_found(self):
         for variant, rule in enumerate(("keep-minimum", "newest-copy", "halt-on-rollback", "ready-optimistic"), 1):
             self.assert_found(rule, "failed with", "--with", f"recovery={variant}")
@@ -257,8 +259,8 @@ class Repeatability(Strong, seeds.RepeatabilityTest):
     trace_lines_least = 1000
 
     def test_seeds_differ(self):
-        first = self.simulate(seeds.FAST, "--seeds", "9", "--trace")
-        second = self.simulate(seeds.FAST, "--seeds", "10", "--trace")
+        first = self.simulate(seeds.FAST, "--seeds", "10", "--trace")
+        second = self.simulate(seeds.FAST, "--seeds", "11", "--trace")
         self.assertNotEqual(first.stdout, second.stdout)
 
     def test_a_fault_that_is_left_out_leaves_the_others_what_they_were(self):
@@ -279,7 +281,7 @@ class Repeatability(Strong, seeds.RepeatabilityTest):
             self.assertEqual(self.simulate(seeds.FAST, *arguments).returncode, 2, arguments)
 
 
-@seeds.needs_mutants
+@seeds.searches_mutants
 class BrokenRules(Strong):
     """Rules that random seeds see broken within 200; tests/core/strong has a schedule for every rule."""
 

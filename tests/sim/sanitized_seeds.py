@@ -1,4 +1,7 @@
-"""The seeds that run under the sanitizers. `make test` runs the first of most ranges, and `make test-long` the rest."""
+"""The seeds that run under the sanitizers.
+
+`make test` runs the first seed of most ranges, `make test-long` that of the others, and `make test-protocol` the rest.
+"""
 
 import subprocess
 import unittest
