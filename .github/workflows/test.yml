@@ -40,3 +40,5 @@ jobs:
         with:
           node-version: 26
       - run: ${{ matrix.command }}
+        env:
+          BRUSIO_EXPECTED_SKIPS: rclone 1.65 # Debian 12 has an older release.
