@@ -178,6 +178,7 @@ class Choices(Mixed):
 
 class Repeatability(Mixed, seeds.RepeatabilityTest):
     trace_lines_least = 1000
+    traced_seed = "10"  # seed 9 traces hours of idle time
 
 
 if __name__ == "__main__":

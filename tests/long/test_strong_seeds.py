@@ -259,8 +259,8 @@ class Repeatability(Strong, seeds.RepeatabilityTest):
     trace_lines_least = 1000
 
     def test_seeds_differ(self):
-        first = self.simulate(seeds.FAST, "--seeds", "10", "--trace")
-        second = self.simulate(seeds.FAST, "--seeds", "11", "--trace")
+        first = self.simulate(seeds.FAST, "--seeds", self.traced_seed, "--trace")
+        second = self.simulate(seeds.FAST, "--seeds", str(int(self.traced_seed) + 1), "--trace")
         self.assertNotEqual(first.stdout, second.stdout)
 
     def test_a_fault_that_is_left_out_leaves_the_others_what_they_were(self):

@@ -93,7 +93,7 @@ class SeedsTest(unittest.TestCase):
 
 class RepeatabilityTest(SeedsTest):
     trace_lines_least = 0
-    traced_seed = "10"  # seed 9 traces hours of idle time
+    traced_seed = "9" if ALL_SEEDS else "10"  # seed 9 traces hours of idle time
 
     def test_a_seed_prints_the_same_trace_every_time(self):
         first = self.simulate(FAST, "--seeds", self.traced_seed, "--trace")
