@@ -145,7 +145,7 @@ test-folder: ## rebuild and run the unit tests of FOLDER, such as FOLDER=core/tr
 .PHONY: test-long-programs
 test-long-programs:
 	@tools/install-deps test-long
-	@$(MAKE) --no-print-directory programs mutants-program
+	@$(MAKE) --no-print-directory programs $(if $(is_deep),mutants,mutants-program)
 	$(call configure,clang)
 	$(call configure,fuzz,$(if $(is_deep),,-DCMAKE_C_FLAGS=-O0))
 	$(call compile,build/fuzz,fuzzers $(PROGRAMS) brusio-sim benches)
@@ -154,7 +154,7 @@ test-long-programs:
 # Clang compiles file by file here, which finds missing includes.
 .PHONY: test-deep-programs
 test-deep-programs: test-long-programs
-	@$(MAKE) --no-print-directory mutants release
+	@$(MAKE) --no-print-directory release
 	$(call compile,build/release,brusio-sim)
 	$(call compile,build/clang,$(PROGRAMS) brusio-sim benches)
 
