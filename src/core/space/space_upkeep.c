@@ -356,7 +356,7 @@ enum err space_check_slot(struct space *space, struct effects *effects, uint16_t
     return ERR_OK;
 }
 
-static bool note_first_slot(void *context, struct slice name, struct slice value)
+static bool read_first_slot(void *context, struct slice name, struct slice value)
 {
     unsigned *first_slot = context;
     struct slice key;
@@ -381,11 +381,11 @@ unsigned space_next_used_slot(struct space *space, unsigned from)
         used++;
     if (used == from)
         return from;
-    // The slots without a digest have keys only if their digests were lost.
+    // A slot without a digest can still have keys: deleted ones, or those of a lost digest.
     space_key_versions(&first, space->id, from, slice_of(NULL, 0));
     space_key_versions(&end, space->id, used, slice_of(NULL, 0));
     enum err error = overlay_scan(space->store, STORE_VERSIONS, space_key_slice(&first),
-                                  space_key_slice(&end), note_first_slot, &used);
+                                  space_key_slice(&end), read_first_slot, &used);
     return error == ERR_OK && used > from ? used : from;
 }
 
